@@ -52,6 +52,11 @@ public final class MajorVersions {
         return oldVersion >= 17;
     }
 
+    /** Returns true if this version can create logical slots while {@code wal_level} is {@code replica}. */
+    public static boolean decodesAtReplicaLevel(int major) {
+        return major >= 19;
+    }
+
     /** Returns true if standbys of this version can synchronize logical slots. */
     public static boolean hasFailoverSlots(int major) {
         return major >= 17;

@@ -100,7 +100,7 @@ public final class ConsumerSlots {
             if (!observation.isInRecovery() && context.slotMarks().isTakeoverInProgress()) {
                 return List.of();
             }
-            List<PermanentSlot> wanted = version.settings().slots();
+            List<PermanentSlot> wanted = permanent.wantedIn(version);
             permanent.dropUnwanted(session, version, observation.isInRecovery(), problems);
             if (!observation.isInRecovery()) {
                 Epoch epoch = observation.epoch();
@@ -154,7 +154,7 @@ public final class ConsumerSlots {
         List<Slot> slots = new ArrayList<>();
         for (ReplicationSlot slot : seen.update(ReplicationSlot.readAll(session), wanted, epoch)) {
             Optional<String> loss = slot.isFailover() || !slot.isLogical() || slot.isLost()
-                    ? SlotLoss.of(session, slot)
+                    ? SlotLoss.of(context, session, slot)
                     : Optional.empty();
             slots.add(loss.map(what -> slot.describe(
                             Status.LOST, what + "; drop the slot with pg_drop_replication_slot or DROP SUBSCRIPTION"))

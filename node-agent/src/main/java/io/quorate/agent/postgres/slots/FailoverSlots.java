@@ -42,6 +42,15 @@ final class FailoverSlots {
                 .isPresent();
     }
 
+    /**
+     * Returns true if the server's WAL level allows the synchronization. Early minor versions of 17 exit if it is turned on
+     * with a lower level. Version 19 raises the effective level by itself.
+     */
+    static boolean canDecode(ServerSession session) throws SQLException {
+        return session.isTrue("SELECT COALESCE(current_setting('effective_wal_level', true),"
+                + " current_setting('wal_level')) = 'logical'");
+    }
+
     boolean isSynchronizing() throws IOException {
         Path file = context.files().slotSynchronization();
         return Files.exists(file) && Files.size(file) > 0;

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +36,18 @@ final class PermanentSlots {
     PermanentSlots(ServerContext context, FailoverSlots failover) {
         this.context = context;
         this.failover = failover;
+    }
+
+    /**
+     * Returns the slots of the version. An old version from the Raft log adds no slot, because the name of a removed slot
+     * may now belong to a user's slot, which the next version would then drop.
+     */
+    List<PermanentSlot> wantedIn(SettingsVersion version) throws IOException {
+        boolean isLatest = context.slotMarks().isLatest(version.number());
+        Set<String> known = context.slotMarks().slots();
+        return version.settings().slots().stream()
+                .filter(slot -> isLatest || known.contains(slot.name()))
+                .toList();
     }
 
     /** Drops the slots that were removed from the settings, unless the version is an old one from the Raft log. */
@@ -107,7 +120,7 @@ final class PermanentSlots {
         if (here == null) {
             return SlotLoss.missing(slot.name());
         }
-        Optional<String> loss = SlotLoss.of(session, here);
+        Optional<String> loss = SlotLoss.of(context, session, here);
         if (loss.isEmpty() && isNative && !here.isFailover()) {
             try {
                 failover.convertIfInUse(session, here);
@@ -141,7 +154,7 @@ final class PermanentSlots {
             return Optional.empty();
         }
         if (hasExisted && slot.isLogical()) {
-            ReplicationSlot.createPlaceholder(session, slot.name());
+            ReplicationSlot.createPlaceholder(context, session, slot.name());
             return Optional.empty();
         }
         Optional<String> obstacle = ReplicationSlot.capacityProblem(session).or(() -> create(slot, isNative));

@@ -1,16 +1,19 @@
 package io.quorate.agent.postgres.slots;
 
 import io.quorate.agent.observation.SlotReport;
+import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SettingsRules;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.PermanentSlot;
 import java.sql.SQLException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -76,12 +79,16 @@ record ReplicationSlot(
      * nodes, which need slots for each other after every failover; otherwise writes would block.
      */
     static Optional<String> capacityProblem(ServerSession session) throws SQLException {
-        int maximum = Integer.parseInt(session.text("SELECT current_setting('max_replication_slots')"));
+        int maximum = maximum(session);
         int required =
                 SettingsRules.OWN_SLOTS + 1 + countForeign(readAll(session).keySet());
         return maximum < required
                 ? Optional.of("max_replication_slots is " + maximum + ", but must be at least " + required)
                 : Optional.empty();
+    }
+
+    private static int maximum(ServerSession session) throws SQLException {
+        return Integer.parseInt(session.text("SELECT current_setting('max_replication_slots')"));
     }
 
     /** Returns how many of these slots are not Quorate's slots for its own nodes. */
@@ -124,9 +131,17 @@ record ReplicationSlot(
     /**
      * Occupies the name of a lost logical slot with an empty physical slot, which retains no WAL. The consumer then
      * fails. Without a placeholder, it could create the slot again and continue as if it had missed nothing.
+     * Users can create more slots than {@link #capacityProblem} allows, so only the present nodes' slots stay free.
      */
-    static void createPlaceholder(ServerSession session, String name) throws SQLException {
-        if (!readAll(session).containsKey(name) && capacityProblem(session).isEmpty()) {
+    static void createPlaceholder(ServerContext context, ServerSession session, String name) throws SQLException {
+        Set<String> present = readAll(session).keySet();
+        long standbys = context.cluster()
+                .get()
+                .map(state ->
+                        state.members().values().stream().filter(Member::isData).count() - 1)
+                .orElse((long) SettingsRules.OWN_SLOTS);
+        long free = maximum(session) - Math.max(present.size(), countForeign(present) + standbys);
+        if (!present.contains(name) && free > 0) {
             session.rows("SELECT slot_name FROM pg_create_physical_replication_slot(?)", name);
         }
     }

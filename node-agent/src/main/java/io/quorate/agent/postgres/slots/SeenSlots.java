@@ -16,9 +16,11 @@ import java.util.Set;
  * lost. A slot that disappears within an epoch was dropped by its user.
  */
 final class SeenSlots {
+    private final ServerContext context;
     private final SlotMarks marks;
 
     SeenSlots(ServerContext context) {
+        this.context = context;
         this.marks = new SlotMarks(context.files().seenSlots(), context.writer());
     }
 
@@ -30,7 +32,7 @@ final class SeenSlots {
     void replaceLost(ServerSession session, Epoch epoch) throws IOException, SQLException {
         for (String name : names()) {
             if (!marks.isValid(name, epoch)) {
-                ReplicationSlot.createPlaceholder(session, name);
+                ReplicationSlot.createPlaceholder(context, session, name);
             }
         }
     }

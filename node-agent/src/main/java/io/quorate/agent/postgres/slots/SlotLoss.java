@@ -1,11 +1,19 @@
 package io.quorate.agent.postgres.slots;
 
+import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.consensus.model.Lsn;
 import java.sql.SQLException;
 import java.util.Optional;
 
 /** Determines whether a logical slot of the primary has lost its position, and then keeps its consumer from continuing. */
 final class SlotLoss {
+    /**
+     * The number of bytes by which a consumer may be ahead without a loss. Some client libraries confirm a position
+     * slightly beyond the last one that they have received, which on an idle primary is beyond the end of the WAL.
+     */
+    private static final long TOLERANCE = 64L << 10;
+
     private SlotLoss() {}
 
     /**
@@ -15,19 +23,19 @@ final class SlotLoss {
      *
      * @param slot a logical slot, or its placeholder
      */
-    static Optional<String> of(ServerSession session, ReplicationSlot slot) throws SQLException {
+    static Optional<String> of(ServerContext context, ServerSession session, ReplicationSlot slot) throws SQLException {
         if (slot.isLost()) {
             return loss(slot.name(), "was invalidated by PostgreSQL");
         }
         if (slot.isEmpty()) {
             return missing(slot.name());
         }
-        if (slot.isWithin(new SkippedWal(session).end())) {
+        if (slot.isWithin(new Lsn(new SkippedWal(session).end().value() + TOLERANCE))) {
             return Optional.empty();
         }
         ReplicationSlot.terminateConsumer(session, slot.name());
         ReplicationSlot.drop(session, slot.name());
-        ReplicationSlot.createPlaceholder(session, slot.name());
+        ReplicationSlot.createPlaceholder(context, session, slot.name());
         return loss(
                 slot.name(), "was ahead of this primary, at " + slot.position().orElseThrow());
     }

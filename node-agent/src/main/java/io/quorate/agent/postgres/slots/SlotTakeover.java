@@ -2,7 +2,10 @@ package io.quorate.agent.postgres.slots;
 
 import io.quorate.agent.postgres.config.EpochSetting;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
@@ -10,12 +13,14 @@ import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PermanentSlot;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +37,8 @@ public final class SlotTakeover implements AutoCloseable {
      */
     private static final Duration LIMIT = Duration.ofSeconds(5);
 
+    private static final Duration CONTROL_DATA = Duration.ofSeconds(1);
+
     /**
      * The number of WAL bytes to skip after a promotion. A consumer may have received commits that no standby had. It
      * requests changes after that position, so it would never receive what this server writes before that position.
@@ -42,14 +49,54 @@ public final class SlotTakeover implements AutoCloseable {
     /** The epoch that the server belongs to until it is promoted. */
     private final Epoch previousEpoch;
 
+    /** True if the previous primary is known to have run without logical decoding, so that it had no logical slot. */
+    private final boolean wasWithoutDecoding;
+
     /**
      * Starts the takeover, and must be called before the promotion. Until this object is closed, {@link ConsumerSlots}
      * does not touch the slots of a primary.
      */
-    public SlotTakeover(ServerContext context) throws IOException {
+    public SlotTakeover(ServerContext context) throws IOException, InterruptedException {
         this.context = context;
         this.previousEpoch = EpochSetting.lastIn(context.files().epoch());
+        this.wasWithoutDecoding = isWithoutDecoding(context);
         context.slotMarks().setTakeoverInProgress(true);
+    }
+
+    /** Reads the primary's WAL level, which a promotion overwrites. Does so only if a logical slot has no mark. */
+    private static boolean isWithoutDecoding(ServerContext context) throws InterruptedException {
+        Path data = context.files().data();
+        try {
+            Set<String> known = context.slotMarks().slots();
+            return context.shared().recorded().settings().slots().stream()
+                            .anyMatch(slot -> slot.isLogical() && !known.contains(slot.name()))
+                    && DataDirectoryProbe.majorVersion(data)
+                            .filter(major -> !MajorVersions.decodesAtReplicaLevel(major))
+                            .isPresent()
+                    && context.programs()
+                            .controlData(data, Deadline.in(CONTROL_DATA))
+                            .walLevel()
+                            .equals("replica");
+        } catch (IOException | OperationFailed | RuntimeException unknown) {
+            // A slot must not prevent a promotion. It then counts as lost, which is reported.
+            return false;
+        }
+    }
+
+    /**
+     * Returns the permanent slots that may have been lost. A slot without a mark is new if this node was the primary
+     * itself, or if the previous primary could not create it.
+     */
+    private List<PermanentSlot> slotsAtRisk() throws IOException {
+        Set<String> known = context.slotMarks().slots();
+        boolean wasPrimary = context.cluster().get().stream()
+                .flatMap(state -> state.history().stream())
+                .anyMatch(promotion -> promotion.epoch().equals(previousEpoch)
+                        && promotion.holder().equals(context.settings().node()));
+        return context.shared().recorded().settings().slots().stream()
+                .filter(slot ->
+                        known.contains(slot.name()) || !(wasPrimary || (slot.isLogical() && wasWithoutDecoding)))
+                .toList();
     }
 
     @Override
@@ -63,7 +110,7 @@ public final class SlotTakeover implements AutoCloseable {
      */
     public void run(Epoch epoch, Deadline deadline) {
         try {
-            List<PermanentSlot> wanted = context.shared().recorded().settings().slots();
+            List<PermanentSlot> wanted = slotsAtRisk();
             List<String> invalid = new ArrayList<>();
             for (PermanentSlot slot : wanted) {
                 if (context.slotMarks().isInvalid(slot.name())) {
@@ -105,7 +152,7 @@ public final class SlotTakeover implements AutoCloseable {
                     free(session, slot, isInvalid, deadline);
                 }
                 if (slot.isLogical()) {
-                    ReplicationSlot.createPlaceholder(session, slot.name());
+                    ReplicationSlot.createPlaceholder(context, session, slot.name());
                     if (context.slotMarks().isValid(slot.name(), previousEpoch)) {
                         taken.add(slot.name());
                     }

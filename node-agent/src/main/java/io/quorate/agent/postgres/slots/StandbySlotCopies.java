@@ -10,6 +10,7 @@ import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.WalSegments;
+import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.PermanentSlot;
@@ -38,6 +39,8 @@ final class StandbySlotCopies {
 
     private static final String AWAITS_CONSUMER =
             "PostgreSQL completes the copy when the consumer has confirmed newer changes";
+    private static final String AWAITS_WAL_LEVEL =
+            "wal_level is not logical on this node; run 'clusterctl restart --pending'";
 
     private final ServerContext context;
     private final FailoverSlots failover;
@@ -87,7 +90,7 @@ final class StandbySlotCopies {
             boolean isNeeded = originals.values().stream().anyMatch(ReplicationSlot::isUsableFailoverSlot)
                     || ReplicationSlot.readAll(session).values().stream().anyMatch(ReplicationSlot::isSynced);
             failover.setSynchronizing(
-                    session, isNeeded && observation.replayDelay().isEmpty());
+                    session, isNeeded && observation.replayDelay().isEmpty() && FailoverSlots.canDecode(session));
         }
         SlotReport report = new SlotReport(followed, copies);
         List<String> waiting = copies.stream()
@@ -144,10 +147,11 @@ final class StandbySlotCopies {
                 obstacle = Optional.of(
                         permanent.isPresent()
                                 ? create(check, permanent.get(), original, copy != null)
-                                : AWAITS_CONSUMER);
+                                : FailoverSlots.canDecode(check.session()) ? AWAITS_CONSUMER : AWAITS_WAL_LEVEL);
             } else if (copy.isSynced()) {
                 obstacle = followSynchronized(check, original, copy, permanent.isPresent());
-            } else if (original.isFailover() || !copy.plugin().equals(original.plugin())) {
+            } else if ((original.isFailover() && !isAwaited(name, permanent))
+                    || !copy.plugin().equals(original.plugin())) {
                 // The worker stops at an ordinary slot of the same name.
                 ReplicationSlot.drop(check.session(), name);
                 obstacle = Optional.of("an ordinary slot of that name on this node must be replaced");
@@ -164,6 +168,21 @@ final class StandbySlotCopies {
         return SlotCopies.staged(context.files()).contains(name)
                 ? original.describe(Status.NEEDS_RESTART, "the standby loads its copy at its next restart")
                 : original.describe(Status.NOT_READY, obstacle.get());
+    }
+
+    /**
+     * Returns true if a pending switchover to this node relies on the agent's copy. The primary may have seen that the
+     * copy is usable, and would then not wait for its replacement.
+     */
+    private boolean isAwaited(String name, Optional<PermanentSlot> permanent) throws IOException {
+        return permanent.isPresent()
+                && context.slotMarks().isValid(name, followed)
+                && context.cluster()
+                        .get()
+                        .flatMap(ClusterState::switchover)
+                        .filter(pending ->
+                                pending.to().equals(context.settings().node()))
+                        .isPresent();
     }
 
     /** Creates or stages the copy of a permanent slot, and returns why it is not usable yet. */
@@ -221,8 +240,9 @@ final class StandbySlotCopies {
             return Optional.of("the copy must be made again, because " + damage.get());
         }
         // A copy that was valid before can be ahead only at a position that the consumer confirmed to an earlier
-        // primary.
+        // primary. A physical slot that was never used has no position to lose.
         if (!isBehind(copy, original)
+                && !original.isEmpty()
                 && !(copy.position().isPresent() && context.slotMarks().wasValid(slot.name()))) {
             context.slotMarks().markInvalid(slot.name(), followed);
             return Optional.of("the consumer has not yet reached the position at which the copy begins");

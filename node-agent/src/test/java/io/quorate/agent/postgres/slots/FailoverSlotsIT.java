@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.slots;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.quorate.agent.decision.operator.TestCluster;
 import io.quorate.agent.observation.SlotReport;
 import io.quorate.agent.observation.SlotReport.Status;
 import io.quorate.agent.os.StandInServer;
@@ -14,6 +15,7 @@ import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.PermanentSlot;
 import io.quorate.consensus.model.PostgresSettings;
 import io.quorate.consensus.model.SettingsVersion;
+import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.SyncSet;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -128,27 +130,9 @@ class FailoverSlotsIT {
 
     @Test
     void a_permanent_slot_of_an_earlier_agent_becomes_a_failover_slot_when_its_consumer_runs() {
-        version = new SettingsVersion(
-                1,
-                new PostgresSettings(Map.of("wal_level", "logical"), List.of(), List.of())
-                        .withSlots(List.of(new PermanentSlot("changes", "postgres", "test_decoding"))),
-                "ops",
-                1);
-        agents.values().forEach(agent -> agent.recorded(version));
-        other = Optional.empty();
-        reconcile(a, Optional.empty());
-        servers.makeStandby(b, a);
-        awaitCopy(a, b, () -> consume(a));
-        assertThat(a.query(IS_FAILOVER)).containsExactly("false");
+        copyBesideEarlierAgent();
 
-        other = Optional.of(SlotReport.NONE);
-        servers.await(
-                () -> {
-                    consume(a);
-                    reconcile(a, Optional.empty());
-                    return a.query(IS_FAILOVER).equals(List.of("true"));
-                },
-                () -> "the slot is a failover slot");
+        convert();
         awaitCopy(a, b, () -> consume(a));
         assertThat(b.query(IS_FAILOVER)).containsExactly("true");
         a.execute("INSERT INTO t VALUES (2)");
@@ -156,6 +140,42 @@ class FailoverSlotsIT {
 
         assertThat(reconcile(b, Optional.empty())).isEmpty();
         assertThat(b.query(CHANGES)).anyMatch(change -> change.endsWith(":2"));
+    }
+
+    /** The primary may already have seen that the copy is usable, and would then stop without waiting for a new one. */
+    @Test
+    void the_target_of_a_switchover_keeps_its_copy_of_a_slot_that_has_just_become_a_failover_slot() {
+        copyBesideEarlierAgent();
+        convert();
+        Switchover pending =
+                new Switchover(1, Switchover.Kind.SWITCHOVER, Optional.of(TestCluster.A), TestCluster.B, "ops");
+        b.server()
+                .context()
+                .cluster()
+                .set(TestCluster.healthy().pending(pending).state());
+
+        reconcile(b, Optional.of(a));
+        a.execute("INSERT INTO t VALUES (2)");
+        switchOver(a, b, 3);
+
+        assertThat(reconcile(b, Optional.empty())).isEmpty();
+        assertThat(b.query(CHANGES)).anyMatch(change -> change.endsWith(":2"));
+    }
+
+    /** Early minor versions of 17 shut down a standby that has this combination of parameters. */
+    @Test
+    void a_standby_does_not_synchronize_slots_before_its_wal_level_is_logical() throws IOException {
+        Files.writeString(b.settings().userConfig(), "wal_level = replica\n");
+        servers.makeStandby(b, a);
+        a.query(CREATE);
+        reconcile(a, Optional.empty());
+
+        reconcile(b, Optional.of(a));
+
+        assertThat(b.server().context().files().slotSynchronization()).isEmptyFile();
+        assertThat(b.server().remarks().slots().orElseThrow().slots())
+                .singleElement()
+                .matches(copy -> copy.detail().contains("wal_level"));
     }
 
     @Test
@@ -192,6 +212,32 @@ class FailoverSlotsIT {
         servers.promote(b, 3);
 
         assertThat(b.query(IS_FAILOVER)).containsExactly("true");
+    }
+
+    private void copyBesideEarlierAgent() {
+        version = new SettingsVersion(
+                1,
+                new PostgresSettings(Map.of("wal_level", "logical"), List.of(), List.of())
+                        .withSlots(List.of(new PermanentSlot("changes", "postgres", "test_decoding"))),
+                "ops",
+                1);
+        agents.values().forEach(agent -> agent.recorded(version));
+        other = Optional.empty();
+        reconcile(a, Optional.empty());
+        servers.makeStandby(b, a);
+        awaitCopy(a, b, () -> consume(a));
+        assertThat(a.query(IS_FAILOVER)).containsExactly("false");
+    }
+
+    private void convert() {
+        other = Optional.of(SlotReport.NONE);
+        servers.await(
+                () -> {
+                    consume(a);
+                    reconcile(a, Optional.empty());
+                    return a.query(IS_FAILOVER).equals(List.of("true"));
+                },
+                () -> "the slot is a failover slot");
     }
 
     private static void consume(TestServer primary) {

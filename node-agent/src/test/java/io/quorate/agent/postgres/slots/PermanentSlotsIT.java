@@ -223,8 +223,7 @@ class PermanentSlotsIT {
         awaitValidCopies();
         failOver();
         assertThat(synchronizeOnB(VERSION, Optional.empty())).isEmpty();
-        long ahead =
-                Lsn.parse(b.query("SELECT pg_current_wal_lsn()::text").get(0)).value() + (40L << 20);
+        long ahead = endOfB() + (40L << 20);
         b.execute("ALTER ROLE " + b.settings().applicationRole() + " REPLICATION");
         confirm(LogSequenceNumber.valueOf(ahead));
 
@@ -234,6 +233,30 @@ class PermanentSlotsIT {
                 .startsWith("slot changes was ahead of this primary, at " + new Lsn(ahead)
                         + ": its consumer has missed changes");
         assertThat(b.query(TYPE)).containsExactly("physical");
+    }
+
+    /** Some client libraries, such as Postgrex in its documented example, confirm one byte more than they have received. */
+    @Test
+    void a_consumer_that_confirms_slightly_more_than_it_has_received_keeps_its_slot() throws SQLException, IOException {
+        awaitValidCopies();
+        failOver();
+        b.execute("ALTER ROLE " + b.settings().applicationRole() + " REPLICATION");
+        long confirmed;
+        int attempts = 0;
+        // Repeat if the server has meanwhile written enough WAL to pass the position.
+        do {
+            assertThat(attempts++).isLessThan(10);
+            confirmed = endOfB() + 1001;
+            confirm(LogSequenceNumber.valueOf(confirmed));
+
+            assertThat(synchronizeOnB(VERSION, Optional.empty())).isEmpty();
+            assertThat(b.query(TYPE)).containsExactly("logical");
+        } while (endOfB() >= confirmed);
+    }
+
+    private long endOfB() {
+        return Lsn.parse(b.query("SELECT pg_current_wal_insert_lsn()::text").get(0))
+                .value();
     }
 
     /** Confirms the position like a consumer that has already received the WAL up to it. */
@@ -355,6 +378,22 @@ class PermanentSlotsIT {
         assertThat(synchronizeOnB(LATER, Optional.empty())).isEmpty();
         assertThat(b.query("SELECT slot_name FROM pg_replication_slots")).doesNotContain("changes");
         assertThat(b.server().problems()).isEmpty();
+    }
+
+    @Test
+    void placeholders_may_use_the_slots_that_are_reserved_for_further_nodes() {
+        a.queryIn(
+                APP,
+                "SELECT pg_create_logical_replication_slot('other' || i, 'test_decoding')::text"
+                        + " FROM generate_series(1, 4) i");
+        awaitValidCopies();
+        b.server().context().cluster().set(TestCluster.healthy().state());
+
+        failOver();
+
+        assertThat(synchronizeOnB(VERSION, Optional.empty()))
+                .hasSize(4)
+                .allMatch(event -> event.contains("has lost its position"));
     }
 
     @Test
