@@ -22,6 +22,9 @@ record CallResult(Endpoint endpoint, Status status, Metadata trailers, boolean s
     /** The JDK's error message for a peer that responds without TLS. */
     private static final String NOT_TLS = "Unsupported or unrecognized SSL message";
 
+    /** The text with which gRPC reports that the agent has exited during a call. */
+    private static final String CLOSED_BY_PEER = "End of stream or IOException";
+
     /** The reason that is reported for an agent that did not respond in time. The agent may still be healthy. */
     static final String TIMED_OUT = "timed out waiting for a response";
 
@@ -96,6 +99,9 @@ record CallResult(Endpoint endpoint, Status status, Metadata trailers, boolean s
         }
         Throwable cause = status.getCause();
         String description = cause == null || isRemoteStatus() ? status.getDescription() : textOf(rootOf(cause));
+        if (CLOSED_BY_PEER.equals(description)) {
+            return "the connection to the agent was closed";
+        }
         // A server that is not an agent may respond with a whole web page.
         return description == null
                 ? status.getCode().name()

@@ -50,6 +50,13 @@ class CallResultTest {
     }
 
     @Test
+    void a_closed_connection_is_reported_without_the_name_of_a_java_class() {
+        Status closed = Status.UNAVAILABLE.withDescription("End of stream or IOException");
+
+        assertThat(end(closed, true).reason()).isEqualTo("the connection to the agent was closed");
+    }
+
+    @Test
     void a_hint_needs_a_name_and_an_address() {
         assertThat(hinted("n2 127.0.0.2:7001").hint())
                 .contains(new CoordinatorHint("n2", new Endpoint("127.0.0.2", 7001)));

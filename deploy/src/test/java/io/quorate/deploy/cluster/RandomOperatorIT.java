@@ -68,7 +68,10 @@ class RandomOperatorIT {
     /** Matches the commands in hints that accept a loss, or that do not return. */
     private static final Pattern NOT_FOLLOWED = Pattern.compile("failover|recover-quorum|restore|--watch|--follow");
 
+    private static final Pattern INTERNALS = Pattern.compile("internal error|Exception");
+
     private final List<TypedCommand.Result> silentCommands = new ArrayList<>();
+    private final List<TypedCommand.Result> badMessages = new ArrayList<>();
     private final Map<String, Long> hintsSince = new HashMap<>();
 
     @Test
@@ -89,6 +92,9 @@ class RandomOperatorIT {
             }
             assertThat(EpochOrder.begunTooLate(load.acknowledgements().all()))
                     .as("rows that a superseded epoch acknowledged")
+                    .isEmpty();
+            assertThat(badMessages)
+                    .as("commands with a usage error or an internal error")
                     .isEmpty();
             assertThat(silentCommands).as("commands that waited silently").isEmpty();
         }
@@ -186,8 +192,9 @@ class RandomOperatorIT {
         System.out.printf(
                 "  %s exited with %d; longest silence %d ms%n%s",
                 result.line(), result.exitCode(), result.longestSilence().toMillis(), result.output());
-        assertThat(result.output()).doesNotContain("internal error", "Exception");
-        assertThat(result.exitCode()).as(result::toString).isNotEqualTo(2);
+        if (result.exitCode() == 2 || INTERNALS.matcher(result.output()).find()) {
+            badMessages.add(result);
+        }
         if (result.longestSilence().compareTo(MAX_SILENCE) > 0) {
             silentCommands.add(result);
         }

@@ -9,6 +9,7 @@ import io.quorate.agent.postgres.rewind.CloneRequired;
 import io.quorate.agent.postgres.rewind.SourceLost;
 import io.quorate.agent.postgres.session.RefusedByServer;
 import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.sql.SQLException;
 import java.time.Duration;
 
@@ -32,11 +33,17 @@ public final class Attempts {
         } catch (RefusedByServer e) {
             return ActionResult.failed(operation + ": PostgreSQL rejected the agent's connection: " + e.getMessage());
         } catch (IOException | SQLException e) {
-            return ActionResult.failed(operation + ": " + e);
+            return ActionResult.failed(operation + ": " + reason(e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return ActionResult.failed(operation + ": interrupted");
         }
+    }
+
+    /** Returns the message for the operator. The type of a file error is kept, because its message may be only a path. */
+    private static String reason(Exception failure) {
+        String message = failure.getMessage();
+        return message == null || failure instanceof FileSystemException ? failure.toString() : message;
     }
 
     /** An operation that returns a value. */
