@@ -288,13 +288,11 @@ public enum ProblemCode {
     SLOT_UNPROTECTED(
             ProblemSeverity.ADVICE,
             "a logical replication slot would not survive a change of the primary",
-            Hint.of("protect it with 'clusterctl slot protect', or drop it", "clusterctl slot list")),
+            Hint.of("protect the slot, or drop it; 'clusterctl slot list' shows its name", "clusterctl slot list")),
     SLOT_DATA_LOST(
             ProblemSeverity.NODE,
             "the consumer of a replication slot has missed changes",
-            Hint.of(
-                    "remove the slot, and set up its consumer again with a new copy of the data",
-                    "clusterctl slot list")),
+            Hint.of("remove the slot, and set up its consumer again with a new copy of the data")),
     SLOTS_EXCEED_SETTINGS(
             ProblemSeverity.NODE, "logical replication slots prevent lowering a parameter", Hints.AGENT_LOG),
 
