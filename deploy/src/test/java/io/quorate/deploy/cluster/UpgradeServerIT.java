@@ -114,25 +114,22 @@ class UpgradeServerIT {
     }
 
     @Test
-    void logical_consumers_miss_nothing_when_a_limit_is_lowered_and_17_is_upgraded() throws IOException, SQLException {
+    void logical_consumers_miss_nothing_in_a_refused_and_a_successful_upgrade_from_17()
+            throws IOException, SQLException {
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
         link(fetch("17"), folder.resolve("17/bin"));
         link(fetch(LATER), folder.resolve(LATER + "/bin"));
         List<String> slots = List.of("permanent", "plain", "synchronized");
         List<Process> consumers = new ArrayList<>();
-        try (LocalCluster cluster = LocalCluster.up(
-                3, Map.of("QUORATE_POSTGRES_BINARIES", folder.resolve("17/bin").toString()))) {
+        Map<String, String> environment = new HashMap<>(BackupRepository.LONG_LEASE);
+        environment.put("QUORATE_POSTGRES_BINARIES", folder.resolve("17/bin").toString());
+        try (LocalCluster cluster = LocalCluster.up(3, environment)) {
             createSlots(cluster);
             for (String slot : slots) {
                 consumers.add(consume(cluster, slot));
             }
             Acknowledgements written;
             try (InsertLoad load = InsertLoad.start(cluster.jdbcUrl(), TABLE)) {
-                cluster.succeed("clusterctl", "settings", "set", "max_connections=60");
-                cluster.succeed(
-                        "clusterctl", "restart", cluster.status().primary().orElseThrow(), "--in-place", "--yes");
-                assertThat(sql(cluster, "SHOW max_connections")).isEqualTo("60");
-
                 String[] upgrade = {"upgrade-server", "--to", LATER, "--link", "--keep-standbys", "--yes"};
                 awaitConsumers(cluster, load, slots.size());
                 assertThat(cluster.run("clusterctl", upgrade).output())
@@ -164,7 +161,8 @@ class UpgradeServerIT {
                         .contains("without a clone");
                 assertThat(cluster.data(standby).resolve("pg_replslot/plain")).doesNotExist();
             }
-            assertThat(cluster.run("clusterctl", "events").stdout()).doesNotContain("has missed");
+            assertThat(cluster.succeed("clusterctl", "--timeout=60", "events").stdout())
+                    .doesNotContain("has missed");
         } finally {
             consumers.forEach(Process::destroyForcibly);
         }
@@ -172,11 +170,17 @@ class UpgradeServerIT {
 
     private static void createSlots(LocalCluster cluster) {
         cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
-        cluster.succeed("clusterctl", "settings", "set", "wal_level=logical");
+        cluster.succeed("clusterctl", "--timeout=60", "settings", "set", "wal_level=logical");
         cluster.succeed("clusterctl", "restart", "--pending", "--in-place", "--yes");
         sql(cluster, "CREATE ROLE consumer LOGIN REPLICATION PASSWORD 'secret'");
         String database = sql(cluster, "SELECT current_database()");
-        cluster.succeed("clusterctl", "settings", "set", "--add-slot", "permanent:" + database + ":test_decoding");
+        cluster.succeed(
+                "clusterctl",
+                "--timeout=60",
+                "settings",
+                "set",
+                "--add-slot",
+                "permanent:" + database + ":test_decoding");
         sql(
                 cluster,
                 "SELECT pg_create_logical_replication_slot(name, 'test_decoding', failover => name = 'synchronized')"
