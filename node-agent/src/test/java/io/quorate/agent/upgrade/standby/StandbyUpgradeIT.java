@@ -108,6 +108,26 @@ class StandbyUpgradeIT {
     }
 
     @Test
+    void a_kept_standby_gets_a_copy_of_a_failover_slot_but_no_other_logical_slot() throws IOException {
+        for (TestServer node : List.of(a, b)) {
+            Files.writeString(node.settings().userConfig(), "wal_level = logical\n");
+        }
+        startPrimary(17, 18);
+        servers.makeStandby(b, a);
+        a.execute("SELECT pg_create_logical_replication_slot('plain', 'test_decoding')");
+        a.execute("SELECT pg_create_logical_replication_slot('cdc', 'test_decoding', failover => true)");
+        Object inode = tableInode();
+
+        rejoin(upgradePrimary());
+
+        assertThat(tableInode()).as(b.server().problems().toString()).isEqualTo(inode);
+        assertThat(b.query("SELECT slot_name FROM pg_replication_slots WHERE plugin <> ''"))
+                .containsExactly("cdc");
+        assertThat(a.query("SELECT data FROM pg_logical_slot_peek_changes('plain', NULL, NULL)"))
+                .contains("table public.t: INSERT: i[integer]:9999");
+    }
+
+    @Test
     void an_upgrade_that_is_interrupted_at_every_step_is_completed_without_a_clone() throws IOException {
         startPrimary(17, 18);
         servers.makeStandby(b, a);
