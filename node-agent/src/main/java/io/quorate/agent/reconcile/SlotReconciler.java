@@ -1,8 +1,6 @@
 package io.quorate.agent.reconcile;
 
-import io.quorate.agent.decision.operator.Preflight;
 import io.quorate.agent.decision.operator.SlotProtection;
-import io.quorate.agent.decision.operator.SwitchoverPreflight;
 import io.quorate.agent.events.Journal;
 import io.quorate.agent.events.Note;
 import io.quorate.agent.observation.ClusterView;
@@ -113,14 +111,15 @@ public final class SlotReconciler implements AutoCloseable {
     /** Returns what a stop of this node would now do to the slots. May be called from any thread. */
     public SlotWait.Risk riskOfStop() throws IOException {
         ClusterView view = new ClusterView(log.applied().state(), board.all(), SeenStatus.FRESH);
-        if (!view.primary().equals(Optional.of(self))
-                || !(SwitchoverPreflight.checkAutomatic(view, Optional.empty()) instanceof Preflight.Ready ready)) {
+        Optional<NodeId> successor =
+                view.primary().filter(self::equals).flatMap(primary -> SlotProtection.successorOnStop(view));
+        if (successor.isEmpty()) {
             return SlotWait.Risk.NONE;
         }
         List<String> slots = SlotProtection.isUrgent(view)
                 ? List.of()
                 : settings.orElseThrow().protectedSlots(LIMIT);
-        return new SlotWait.Risk(SlotProtection.obstacle(view, ready.to(), slots), SlotProtection.warnings(view));
+        return new SlotWait.Risk(SlotProtection.obstacle(view, successor.get(), slots), SlotProtection.warnings(view));
     }
 
     private void reconcile(NodeSettings server, ClusterState state, List<Optional<SlotReport>> others)

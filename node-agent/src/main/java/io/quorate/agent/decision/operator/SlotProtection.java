@@ -1,5 +1,6 @@
 package io.quorate.agent.decision.operator;
 
+import io.quorate.agent.decision.Candidacy;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.HealthReport;
 import io.quorate.agent.observation.NodeStatus;
@@ -8,6 +9,7 @@ import io.quorate.agent.observation.SlotReport.Slot;
 import io.quorate.agent.observation.SlotReport.Status;
 import io.quorate.common.Hint;
 import io.quorate.common.ProblemCode;
+import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.util.ArrayList;
@@ -78,6 +80,16 @@ public final class SlotProtection {
     /** Works like the other method, for the slots that the primary has reported. */
     public static Optional<String> obstacle(ClusterView view, NodeId target) {
         return obstacle(view, target, onPrimary(view).names(Status.PROTECTED));
+    }
+
+    /** Returns the node that would take over if the primary were stopped now: by a switchover, or else by an election. */
+    public static Optional<NodeId> successorOnStop(ClusterView view) {
+        if (SwitchoverPreflight.checkAutomatic(view, Optional.empty()) instanceof Preflight.Ready ready) {
+            return Optional.of(ready.to());
+        }
+        return view.state().pause().blocksLeaseChanges()
+                ? Optional.empty()
+                : Candidacy.of(view).choice().chosen().map(Promise::node);
     }
 
     /** Returns true if the primary is out of disk space. Its switchover then waits for no slot. */

@@ -19,9 +19,11 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Keeps a standby's copies of the primary's protected slots, and determines whether a consumer could resume from them
@@ -49,6 +51,9 @@ final class StandbySlotCopies {
     /** The number of consecutive checks in which each copy was not usable. */
     private final Map<String, Integer> failedChecks = new HashMap<>();
 
+    /** The names for which the present primary had a placeholder at the last check. */
+    private final Set<String> placeholders = new HashSet<>();
+
     private RetainedRows rows = new RetainedRows();
     private Epoch followed = Epoch.NONE;
     private long feedbackLosses;
@@ -74,6 +79,7 @@ final class StandbySlotCopies {
             feedbackLosses = losses;
             rows = new RetainedRows();
             failedChecks.clear();
+            placeholders.clear();
             followed = upstream.epoch();
         }
         String password = context.secrets().replicationPassword();
@@ -120,20 +126,36 @@ final class StandbySlotCopies {
                 discard(check.session(), slot.name());
             }
         }
-        for (String name : seen.names()) {
-            ReplicationSlot own = ReplicationSlot.readAll(check.session()).get(name);
-            if (own != null && own.isEmpty()) {
-                // This placeholder is left from the node's time as primary. The next takeover creates it again if
-                // needed.
-                ReplicationSlot.drop(check.session(), name);
-            }
-        }
+        dropLeftovers(check.session(), originals);
         for (ReplicationSlot original : seen.update(originals, wanted, followed)) {
             if (original.isUsableFailoverSlot()) {
                 copies.add(follow(check, original, Optional.empty()));
             }
         }
         return copies;
+    }
+
+    /**
+     * Drops what is left from this node's time as primary. The next takeover creates a placeholder again if it is needed.
+     * An unprotected slot stays until the operator has dropped its placeholder on the primary, because a switchover back
+     * would revive it. After that, it would only retain WAL and catalog rows.
+     */
+    private void dropLeftovers(ServerSession session, Map<String, ReplicationSlot> originals)
+            throws IOException, SQLException {
+        Map<String, ReplicationSlot> present = ReplicationSlot.readAll(session);
+        for (String name : seen.names()) {
+            ReplicationSlot original = originals.get(name);
+            boolean isGivenUp = false;
+            if (original != null && original.isEmpty()) {
+                placeholders.add(name);
+            } else {
+                isGivenUp = placeholders.remove(name);
+            }
+            ReplicationSlot own = present.get(name);
+            if (own != null && (own.isEmpty() || (isGivenUp && !own.isSynced()))) {
+                ReplicationSlot.drop(session, name);
+            }
+        }
     }
 
     /** Synchronizes the copy of one slot. An SQL error for this slot does not affect the other slots. */

@@ -10,12 +10,14 @@ import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthReport;
+import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.SlotReport;
 import io.quorate.agent.observation.SlotReport.Slot;
 import io.quorate.agent.observation.SlotReport.Status;
 import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.PauseState;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -58,6 +60,18 @@ final class SlotProtectionTest {
                 .isEqualTo(C);
         assertThat(Candidacy.of(view).choice().chosen().orElseThrow().node()).isEqualTo(C);
         assertThat(NextPrimary.of(view, B).reasons()).singleElement().asString().contains("usable copies");
+    }
+
+    @Test
+    void a_stop_considers_the_election_while_no_standby_streams() {
+        TestCluster cluster = cluster(Status.PROTECTED, Status.NOT_READY)
+                .reports(standby("node-b", EPOCH, Status.NOT_READY).state(NodeState.CATCHING_UP))
+                .reports(standby("node-c", EPOCH, Status.NOT_READY).state(NodeState.CATCHING_UP));
+
+        assertThat(SlotProtection.successorOnStop(cluster.view())).contains(B);
+        assertThat(SlotProtection.successorOnStop(
+                        cluster.pause(PauseState.Kind.PAUSED).view()))
+                .isEmpty();
     }
 
     @Test

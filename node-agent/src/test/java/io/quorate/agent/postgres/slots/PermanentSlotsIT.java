@@ -412,8 +412,16 @@ class PermanentSlotsIT {
                 .singleElement()
                 .asString()
                 .startsWith("slot other has lost its position");
+        a.done(a.server().startFenced(LIMIT));
+        NodeSettings settingsOfA = a.nodeSettings();
+        Optional<Upstream> newPrimary = Optional.of(b.asUpstream());
+        settingsOfA.reconcileSlots(VERSION, newPrimary, EARLIER_AGENT, LIMIT);
+        assertThat(a.query("SELECT slot_name FROM pg_replication_slots")).contains("other");
+
         b.query("SELECT pg_drop_replication_slot('other')::text");
         assertThat(synchronizeOnB(VERSION, Optional.empty())).isEmpty();
         assertThat(b.server().problems()).isEmpty();
+        settingsOfA.reconcileSlots(VERSION, newPrimary, EARLIER_AGENT, LIMIT);
+        assertThat(a.query("SELECT slot_name FROM pg_replication_slots")).doesNotContain("other");
     }
 }
