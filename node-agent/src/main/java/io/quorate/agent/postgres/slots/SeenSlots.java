@@ -15,17 +15,30 @@ import java.util.Set;
  * Remembers the primary's logical slots that are not permanent, so that the next primary can tell which of them it has
  * lost. A slot that disappears within an epoch was dropped by its user.
  */
-final class SeenSlots {
+public final class SeenSlots {
     private final ServerContext context;
     private final SlotMarks marks;
 
-    SeenSlots(ServerContext context) {
+    public SeenSlots(ServerContext context) {
         this.context = context;
         this.marks = new SlotMarks(context.files().seenSlots(), context.writer());
     }
 
     Set<String> names() throws IOException {
         return marks.slots();
+    }
+
+    /**
+     * Treats the slots of the stopped primary as those of an earlier one, because its data is about to be replaced within
+     * the epoch. A slot that the new data lacks then gets a placeholder. If the old data stays, nothing is missing.
+     */
+    public void beforeReplacement() throws IOException {
+        SlotFiles present = new SlotFiles(context.files().data(), context.writer());
+        for (String name : names()) {
+            if (present.names().contains(name)) {
+                marks.markInvalid(name);
+            }
+        }
     }
 
     /** Creates a placeholder for each slot of an earlier primary that this one lacks. */

@@ -11,6 +11,7 @@ import io.quorate.agent.postgres.rejoin.LinkedDirectories;
 import io.quorate.agent.postgres.rejoin.RetainedDataReport;
 import io.quorate.agent.postgres.rejoin.RetainedDirectories;
 import io.quorate.agent.postgres.rejoin.RetainedRejoinData;
+import io.quorate.agent.postgres.slots.SeenSlots;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -94,6 +95,7 @@ public final class ReplacementDirectories {
 
     /** Moves the old data away from the data directory's path. */
     public void moveOld() throws IOException {
+        new SeenSlots(context).beforeReplacement();
         context.writer().rename(context.files().data(), old.data());
     }
 

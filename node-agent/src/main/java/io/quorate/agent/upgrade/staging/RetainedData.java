@@ -88,12 +88,19 @@ public final class RetainedData {
     /**
      * Returns the logical slots whose consumers may have continued with the current data. Such a consumer would request a
      * position beyond the end of this data's WAL, and silently miss the changes before it. An upgrade passes on every slot,
-     * whereas after a restore only a slot that was created again can have been used.
+     * whereas after a restore only a slot that was created again can have been used. A placeholder has blocked its
+     * consumer since the restore, unless a later epoch has lost a slot that was created again.
      */
     public List<String> outdatedSlots() throws IOException {
         boolean isOtherVersion = !DataDirectoryProbe.majorVersion(files.data())
                 .equals(DataDirectoryProbe.majorVersion(context.files().data()));
-        List<String> current = new SlotFiles(context.files().data(), context.writer()).names();
+        boolean isSameEpoch = context.cluster()
+                .get()
+                .flatMap(state ->
+                        state.lastReplacement().filter(last -> last.epoch().equals(state.lastEpoch())))
+                .isPresent();
+        SlotFiles present = new SlotFiles(context.files().data(), context.writer());
+        List<String> current = isSameEpoch ? present.logicalSlots() : present.names();
         return new SlotFiles(files.data(), context.writer())
                 .logicalSlots().stream()
                         .filter(slot -> isOtherVersion || current.contains(slot))
