@@ -87,9 +87,9 @@ public final class RetainedData {
 
     /**
      * Returns the logical slots whose consumers may have continued with the current data. Such a consumer would request a
-     * position beyond the end of this data's WAL, and silently miss the changes before it. An upgrade passes on every slot,
-     * whereas after a restore only a slot that was created again can have been used. A placeholder has blocked its
-     * consumer since the restore, unless a later epoch has lost a slot that was created again.
+     * position beyond the end of this data's WAL, and silently miss the changes before it. An upgrade passes on every slot.
+     * After a restore, only a placeholder shows that the consumer has been blocked, and only within the same epoch: a
+     * later one may have lost a slot that was created again.
      */
     public List<String> outdatedSlots() throws IOException {
         boolean isOtherVersion = !DataDirectoryProbe.majorVersion(files.data())
@@ -100,10 +100,11 @@ public final class RetainedData {
                         state.lastReplacement().filter(last -> last.epoch().equals(state.lastEpoch())))
                 .isPresent();
         SlotFiles present = new SlotFiles(context.files().data(), context.writer());
-        List<String> current = isSameEpoch ? present.logicalSlots() : present.names();
+        List<String> placeholders = new ArrayList<>(present.names());
+        placeholders.removeAll(present.logicalSlots());
         return new SlotFiles(files.data(), context.writer())
                 .logicalSlots().stream()
-                        .filter(slot -> isOtherVersion || current.contains(slot))
+                        .filter(slot -> isOtherVersion || !isSameEpoch || !placeholders.contains(slot))
                         .toList();
     }
 

@@ -60,16 +60,18 @@ class ReplacedSlotsTest {
         Path retained = root.resolve("retained");
         createSlot(retained, "blocked", LOGICAL);
         createSlot(retained, "created_again", LOGICAL);
+        createSlot(retained, "used_and_dropped", LOGICAL);
         createSlot(context.files().data(), "blocked", PLACEHOLDER);
         createSlot(context.files().data(), "created_again", LOGICAL);
 
         recordRestoreIn(state.lastEpoch());
-        assertThat(new RetainedData(context, retained).outdatedSlots()).containsExactly("created_again");
+        assertThat(new RetainedData(context, retained).outdatedSlots())
+                .containsExactly("created_again", "used_and_dropped");
 
         recordRestoreIn(new Epoch(state.lastEpoch().number() + 1));
         assertThat(new RetainedData(context, retained).outdatedSlots())
                 .as("another epoch may have lost a slot that was created again")
-                .containsExactly("blocked", "created_again");
+                .containsExactly("blocked", "created_again", "used_and_dropped");
     }
 
     private void recordRestoreIn(Epoch epoch) {
