@@ -81,7 +81,7 @@ class ImageNodeTest {
         awaitFile("agent.pid");
         started.destroy();
         assertThat(exitCode(started)).isZero();
-        assertThat(folder.resolve("stopped")).content().isEqualTo("stop\n");
+        assertThat(folder.resolve("stopped")).content().isEqualTo("stop --accept-slot-loss\n");
         assertThat(folder.resolve("ended")).doesNotExist();
         assertThat(isServerRunning()).isFalse();
     }

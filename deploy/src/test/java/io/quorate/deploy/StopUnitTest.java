@@ -58,7 +58,7 @@ class StopUnitTest {
     void after_the_agent_exits_the_node_is_stopped_only_if_processes_remain() throws IOException {
         Path processes = folder.resolve("cgroup.procs");
         String stop = "echo '1234 quorate-agent.service stop running'";
-        CommandRun stopped = new CommandRun(4, "agent: stop\n");
+        CommandRun stopped = new CommandRun(4, "agent: stop --accept-slot-loss\n");
 
         assertThat(run(stop, "echo $$ >" + processes + "; exec sh \"$0\" " + processes))
                 .isEqualTo(new CommandRun(0, ""));
@@ -73,7 +73,7 @@ class StopUnitTest {
         Files.writeString(Files.createDirectory(folder.resolve("postgres")).resolve("cgroup.procs"), "1\n");
 
         assertThat(run("echo '1234 quorate-agent.service stop running'", "exec sh \"$0\" " + processes))
-                .isEqualTo(new CommandRun(4, "agent: stop\n"));
+                .isEqualTo(new CommandRun(4, "agent: stop --accept-slot-loss\n"));
     }
 
     @Test
@@ -95,7 +95,7 @@ class StopUnitTest {
         assertThat(
                         run(
                                 "[ \"$1 $4\" = 'list-jobs quorate-agent.service' ] && echo '1234 quorate-agent.service stop running'"))
-                .isEqualTo(new CommandRun(4, "agent: stop\n"));
+                .isEqualTo(new CommandRun(4, "agent: stop --accept-slot-loss\n"));
     }
 
     @ParameterizedTest
