@@ -157,7 +157,7 @@ class ReleaseDataIT {
         assertThat(a.failed(detachOperation().undo(LIMIT)))
                 .containsPattern(
                         "a server was started on .* after it was detached .last checkpoint then: [^;]* on timeline")
-                .contains("move the directory away", "postgres.adopt");
+                .contains("move the directory away", "clusterctl restore --directory");
 
         assertThat(new StandingFence(a.settings().data()).isMarked()).isFalse();
         assertThat(a.incarnation()).isEmpty();

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Remembers the primary's logical slots that are not permanent, so that the next primary can tell which of them it has
+ * Remembers the primary's logical slots that are not permanent, so that the next primary can determine which of them it has
  * lost. A slot that disappears within an epoch was dropped by its user.
  */
 public final class SeenSlots {
