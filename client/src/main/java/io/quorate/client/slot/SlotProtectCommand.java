@@ -6,6 +6,7 @@ import io.quorate.client.invocation.Confirmation;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.ProgressWait;
+import io.quorate.client.model.DataNodes;
 import io.quorate.client.server.RollingRestart;
 import io.quorate.client.settings.RetainedSettings;
 import io.quorate.client.settings.SettingsChange;
@@ -108,6 +109,16 @@ final class SlotProtectCommand implements Callable<Integer> {
     }
 
     private Outcome<ClusterSlot> usableSlot(ClusterStatus status) {
+        List<String> dataNodes = DataNodes.names(status);
+        Optional<String> earlier = status.getMembersList().stream()
+                .filter(member -> member.getReachable() && !member.getStatus().hasSlots())
+                .map(member -> member.getMember().getName())
+                .filter(dataNodes::contains)
+                .findFirst();
+        if (earlier.isPresent()) {
+            return new Outcome.Refused<>(
+                    "the agent on " + earlier.get() + " does not report its copies: upgrade it first");
+        }
         Optional<ClusterSlot> slot = slotIn(status);
         if (slot.isEmpty()) {
             return new Outcome.Invalid<>("invalid value \"" + name

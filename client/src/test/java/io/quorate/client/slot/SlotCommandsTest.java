@@ -67,6 +67,17 @@ class SlotCommandsTest {
         assertThat(run("slot", "list").err()).contains("upgrade them first");
     }
 
+    @Test
+    void protect_does_not_vouch_for_the_copy_of_an_earlier_agent() {
+        ClusterStatus.Builder status = Statuses.healthy().addSlots(slot(SlotCondition.SLOT_CONDITION_PROTECTED));
+        status.getMembersBuilderList().stream()
+                .filter(member -> member.getMember().getName().equals(status.getPrimary()))
+                .forEach(member -> member.getStatusBuilder().setSlots(NodeSlots.getDefaultInstance()));
+        agent.service().status(with(status.build())).settings(with(SettingsVersions.history()));
+
+        assertThat(run("slot", "protect", "orders").err()).contains("does not report its copies");
+    }
+
     private static ClusterSlot.Builder slot(SlotCondition condition) {
         return ClusterSlot.newBuilder()
                 .setName("orders")

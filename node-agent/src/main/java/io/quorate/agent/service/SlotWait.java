@@ -72,7 +72,7 @@ public final class SlotWait {
         try (caller) {
             Deadline end = Deadline.in(limit);
             Deadline nextReport = Deadline.in(Duration.ZERO);
-            Risk risk = check.run();
+            Risk risk = riskFrom(check);
             while (risk.obstacle().isPresent() && !end.hasPassed()) {
                 if (nextReport.hasPassed()) {
                     caller.write(NodeStopRequest.PROGRESS + "waiting, because "
@@ -80,7 +80,7 @@ public final class SlotWait {
                     nextReport = Deadline.in(MARGIN.dividedBy(3));
                 }
                 LockSupport.parkNanos(POLL.toNanos());
-                risk = check.run();
+                risk = riskFrom(check);
             }
             for (String warning : risk.warnings()) {
                 caller.write(NodeStopRequest.PROGRESS + "warning: " + warning);
@@ -88,6 +88,15 @@ public final class SlotWait {
             caller.write(risk.obstacle().map(reason -> REQUEST + reason).orElse(NodeStopRequest.DONE));
         } catch (IOException e) {
             LOG.atWarn().setCause(e).log("could not check the replication slots before the stop of this node");
+        }
+    }
+
+    /** Treats a failed check as an obstacle, because the slots may then be at risk. */
+    private static Risk riskFrom(Check check) {
+        try {
+            return check.run();
+        } catch (IOException e) {
+            return new Risk(Optional.of(String.valueOf(e.getMessage())), List.of());
         }
     }
 }

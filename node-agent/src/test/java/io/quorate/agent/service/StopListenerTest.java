@@ -201,4 +201,14 @@ class StopListenerTest {
                 .as("without an agent")
                 .isEmpty();
     }
+
+    @Test
+    void slots_that_cannot_be_checked_are_an_obstacle() {
+        listener.checkSlotsWith(() -> {
+            throw new IOException("could not list the replication slots");
+        });
+
+        assertThat(SlotWait.request(state, Duration.ZERO, messages::add))
+                .contains("could not list the replication slots");
+    }
 }
