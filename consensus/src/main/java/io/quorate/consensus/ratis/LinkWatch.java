@@ -59,6 +59,9 @@ final class LinkWatch implements AutoCloseable {
                     .filter(voter -> waitsForAll && !responsive.contains(voter))
                     .toList();
             links.updateTerm(node.leadership().term());
+            if (node.isReadyLeader()) {
+                links.forgetRefusals();
+            }
             links.check(others, silent, node.hasLedFor(SILENCE) ? responsive : List.of());
         } catch (RuntimeException e) {
             LOG.atWarn().setCause(e).log("could not check the Raft connections to the other voters");

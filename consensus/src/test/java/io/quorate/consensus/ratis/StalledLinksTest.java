@@ -30,8 +30,29 @@ class StalledLinksTest {
     }
 
     @Test
-    void a_voter_that_is_slow_or_down_keeps_its_connections() {
-        silent(ProbeResult.ACCEPTED, ProbeResult.REFUSED, ProbeResult.ACCEPTED);
+    void reconnects_to_a_voter_that_was_down_instead_of_waiting_for_the_backoff_of_grpc() {
+        silent(ProbeResult.REFUSED, ProbeResult.REFUSED);
+        assertThat(reconnected).isEmpty();
+
+        answer = ProbeResult.ACCEPTED;
+        links.check(VOTERS, NONE, NONE);
+        links.check(VOTERS, NONE, NONE);
+
+        assertThat(reconnected).containsExactly("b");
+    }
+
+    @Test
+    void a_leader_leaves_the_reconnection_to_a_restarted_voter_to_ratis() {
+        silent(ProbeResult.REFUSED);
+        links.forgetRefusals();
+        silent(ProbeResult.ACCEPTED);
+
+        assertThat(reconnected).isEmpty();
+    }
+
+    @Test
+    void a_voter_that_is_slow_keeps_its_connections() {
+        silent(ProbeResult.ACCEPTED, ProbeResult.ACCEPTED, ProbeResult.ACCEPTED);
 
         assertThat(probed).containsExactly("b", "b", "b");
         assertThat(reconnected).isEmpty();
