@@ -82,6 +82,8 @@ public final class UnmetConditions {
                         missingSynchronousStandby(),
                         syncChange(),
                         standbysBehind(),
+                        withProblem(ProblemCode.RAFT_LOG_BEHIND)
+                                .map(node -> node + " has not caught up with the Raft log"),
                         standbyFaults(Optional.empty()))
                 .flatMap(texts -> texts);
     }

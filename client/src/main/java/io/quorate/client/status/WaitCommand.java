@@ -119,11 +119,15 @@ public final class WaitCommand implements Callable<Integer> {
         awaited.validationError(done.value()).ifPresent(this::rejectState);
         ClusterStatus status = done.value();
         List<String> missing = UnmetConditions.of(status, awaited);
-        // A primary that failed just before this command still looks writable in its last report.
-        if (missing.isEmpty()
-                && NEED_PRIMARY.contains(awaited.kind())
-                && !Reports.hasReportedWithin(status, status.getPrimary(), waitedMs)) {
-            missing = List.of(status.getPrimary() + NO_NEW_REPORT);
+        // A node that failed or was restarted just before this command still looks healthy in its last report.
+        if (missing.isEmpty() && NEED_PRIMARY.contains(awaited.kind())) {
+            missing = status.getMembersList().stream()
+                    .filter(member -> (awaited.kind() == Kind.HEALTHY && member.getReachable())
+                            || member.getMember().getName().equals(status.getPrimary()))
+                    .map(member -> member.getMember().getName())
+                    .filter(node -> !Reports.hasReportedWithin(status, node, waitedMs))
+                    .map(node -> node + NO_NEW_REPORT)
+                    .toList();
         }
         return new Observation(Optional.of(status), missing);
     }

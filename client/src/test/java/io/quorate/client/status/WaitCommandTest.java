@@ -12,6 +12,7 @@ import io.quorate.client.invocation.ExitCode;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
 import io.quorate.common.status.NodeRemarks;
+import io.quorate.common.status.ProblemList;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.DataDirectory;
 import io.quorate.proto.v1.MemberStatus;
@@ -68,6 +69,28 @@ class WaitCommandTest {
         ClusterctlRunner.Result result = withStatuses(justFailed).run("wait", "--for", "primary", "--timeout", "1");
 
         assertThat(result.status()).isEqualTo(ExitCode.NOT_REACHED.number());
+    }
+
+    @Test
+    void is_not_healthy_with_the_last_report_of_an_agent_that_is_being_restarted() {
+        ClusterStatus.Builder restarting = Statuses.healthy();
+        restarting.getMembersBuilder(1).setAgeMs(1900);
+
+        ClusterctlRunner.Result result = withStatuses(restarting).run("wait", "--for", "healthy", "--timeout", "1");
+
+        assertThat(result.status()).isEqualTo(ExitCode.NOT_REACHED.number());
+    }
+
+    @Test
+    void is_not_healthy_until_a_restarted_agent_has_caught_up_with_the_raft_log() {
+        ClusterStatus.Builder behind =
+                Statuses.healthy().addProblems(ProblemList.problem("n2", ProblemCode.RAFT_LOG_BEHIND, "behind"));
+
+        ClusterctlRunner.Result result =
+                withStatuses(behind, Statuses.healthy()).run("wait", "--for", "healthy");
+
+        assertThat(result.err()).endsWith(" s  n2 has not caught up with the Raft log\n");
+        assertThat(result.status()).isEqualTo(ExitCode.OK.number());
     }
 
     @Test
