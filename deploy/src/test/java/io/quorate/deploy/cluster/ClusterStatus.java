@@ -59,6 +59,7 @@ record ClusterStatus(JsonNode json) {
         Optional<String> primary = primary();
         return isQuorum()
                 && primary.isPresent()
+                && !hasProblem("raft_log_behind", "")
                 && state(primary.get()).equals("running")
                 && members()
                                 .filter(member ->

@@ -34,16 +34,14 @@ class RollingUpgradeIT {
             try (InsertLoad load = upgrade.load()) {
                 upgrade.awaitRows("rows before", load);
                 cluster.install(UnpackedPrograms.ofThisRun().programs());
-                for (String standby : upgrade.standbys()) {
-                    replaceAgent(cluster, standby);
-                }
-                assertSessions(load, 1);
+                replaceStandbyAgents(upgrade);
+                assertSessions(cluster, load, 1);
 
                 cluster.succeed("clusterctl", "switchover", "--yes");
                 upgrade.awaitSuccessor(load);
                 replaceAgent(cluster, upgrade.primary());
 
-                assertSessions(load, 2);
+                assertSessions(cluster, load, 2);
                 upgrade.report("agents of the latest release replaced", load, Duration.ZERO);
             }
         }
@@ -58,10 +56,8 @@ class RollingUpgradeIT {
             try (InsertLoad load = upgrade.load()) {
                 upgrade.awaitRows("rows before", load);
                 cluster.install(UnpackedPrograms.ofThisRun().programs());
-                for (String standby : upgrade.standbys()) {
-                    replaceAgent(cluster, standby);
-                }
-                assertSessions(load, 1);
+                replaceStandbyAgents(upgrade);
+                assertSessions(cluster, load, 1);
                 // The old agent may be the Raft leader for a few seconds, and it does not report this problem.
                 cluster.await(
                         "the status names the last old agent",
@@ -86,9 +82,9 @@ class RollingUpgradeIT {
                         AGENT_TIMEOUT,
                         () -> cluster.run("clusterctl", "events").stdout().contains(NEXT_FORMAT));
                 cluster.names().forEach(node -> awaitSetting(cluster, node, "wal_sender_timeout", "1min"));
-                assertSessions(load, 2);
+                assertSessions(cluster, load, 2);
                 migrateToTls(cluster);
-                assertSessions(load, 2);
+                assertSessions(cluster, load, 2);
                 upgrade.report("agents replaced, then migrated to TLS", load, Duration.ZERO);
             }
             assertOldVersionRefusesToStart(cluster, released, upgrade.primary());
@@ -108,14 +104,12 @@ class RollingUpgradeIT {
             try (InsertLoad load = upgrade.load()) {
                 upgrade.awaitRows("rows before", load);
                 cluster.install(UnpackedPrograms.ofThisRun().programs());
-                for (String standby : upgrade.standbys()) {
-                    replaceAgent(cluster, standby);
-                }
+                replaceStandbyAgents(upgrade);
                 // The old agent of the primary makes this backup, and a new agent verifies it.
                 repository.backUp();
                 cluster.succeed("clusterctl", "backup", "verify");
                 assertNewCommandsWaitFor(cluster, upgrade.primary());
-                assertSessions(load, 1);
+                assertSessions(cluster, load, 1);
 
                 cluster.succeed("clusterctl", "switchover", "--yes");
                 upgrade.awaitSuccessor(load);
@@ -127,7 +121,7 @@ class RollingUpgradeIT {
                                 .stderr())
                         .contains("was revoked");
                 cluster.succeed("clusterctl", "access", "rotate-ca", "--yes");
-                assertSessions(load, 2);
+                assertSessions(cluster, load, 2);
                 upgrade.report("agents replaced with backups enabled", load, Duration.ZERO);
             }
             repository.awaitArchived();
@@ -183,9 +177,7 @@ class RollingUpgradeIT {
 
             Incident upgrade = Incident.in(cluster, figures);
             cluster.install(UnpackedPrograms.ofThisRun().programs());
-            for (String standby : upgrade.standbys()) {
-                replaceAgent(cluster, standby);
-            }
+            replaceStandbyAgents(upgrade);
             LogicalSlots slots = new LogicalSlots(cluster);
             slots.switchOver(1);
             replaceAgent(cluster, upgrade.primary());
@@ -282,9 +274,9 @@ class RollingUpgradeIT {
         }
     }
 
-    private static void assertSessions(InsertLoad load, int expected) {
+    private static void assertSessions(LocalCluster cluster, InsertLoad load, int expected) {
         assertThat(load.sessions())
-                .as("sessions of the client: " + load.lastFailure())
+                .as(() -> "sessions of the client: " + load.lastFailure() + "\n" + cluster.describe())
                 .isEqualTo(expected);
     }
 
@@ -311,11 +303,28 @@ class RollingUpgradeIT {
                         .matches(pattern));
     }
 
+    /** Replaces the coordinator last, as the manual says. */
+    private static void replaceStandbyAgents(Incident upgrade) throws IOException {
+        String coordinator = upgrade.cluster()
+                .await(
+                        "a standby is the coordinator",
+                        AGENT_TIMEOUT,
+                        now -> upgrade.standbys().contains(now.coordinator()))
+                .coordinator();
+        for (String standby : upgrade.standbys()) {
+            if (!standby.equals(coordinator)) {
+                replaceAgent(upgrade.cluster(), standby);
+            }
+        }
+        replaceAgent(upgrade.cluster(), coordinator);
+    }
+
     /** Restarts the agent, so that its supervisor starts the currently installed version. */
     private static void replaceAgent(LocalCluster cluster, String node) throws IOException {
         AgentLog log = AgentLog.of(cluster.node(node));
         cluster.restartAgent(node);
         cluster.awaitThat("the agent of " + node + " runs", AGENT_TIMEOUT, log::isRunning);
+        cluster.succeed("clusterctl", "wait", "--for", "healthy");
         cluster.awaitHealthy(AGENT_TIMEOUT);
     }
 
