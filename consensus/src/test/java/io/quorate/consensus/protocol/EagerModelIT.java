@@ -34,7 +34,7 @@ class EagerModelIT extends SlowModelChecks {
     }
 
     @Override
-    Set<String> options() {
+    protected Set<String> options() {
         return Set.of("Timed", "Strict", "Replies");
     }
 }

@@ -34,7 +34,7 @@ class LossModelIT extends SlowModelChecks {
     }
 
     @Override
-    Set<String> options() {
+    protected Set<String> options() {
         return Set.of();
     }
 }

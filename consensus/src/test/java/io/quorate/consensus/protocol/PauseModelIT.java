@@ -21,7 +21,7 @@ class PauseModelIT extends SlowModelChecks {
     }
 
     @Override
-    Set<String> options() {
+    protected Set<String> options() {
         return Set.of("Eager", "Replies");
     }
 }

@@ -60,7 +60,7 @@ class PolicyModelIT extends SlowModelChecks {
     }
 
     @Override
-    Set<String> options() {
+    protected Set<String> options() {
         return Set.of("Timed", "Strict", "Replies", "Eager", "UsualOnly");
     }
 }

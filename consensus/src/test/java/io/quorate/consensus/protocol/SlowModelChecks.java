@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * Checks a directory of configurations like {@link ProtocolModelIT}. No verdict is recorded, so TLC runs every time.
  */
 @TestInstance(Lifecycle.PER_CLASS)
-abstract class SlowModelChecks {
+public abstract class SlowModelChecks {
     private static final Logger log = LoggerFactory.getLogger(SlowModelChecks.class);
     private static final Path MODEL = Path.of("model");
     private static final Duration LIMIT = Duration.ofMinutes(Integer.getInteger("model.minutes", 30));
@@ -36,7 +36,7 @@ abstract class SlowModelChecks {
     @TempDir
     Path scratch;
 
-    SlowModelChecks(
+    protected SlowModelChecks(
             String module, String directory, Map<String, Set<String>> configurations, Map<String, String> broken) {
         this.module = MODEL.resolve(module);
         this.directory = directory;
@@ -45,7 +45,7 @@ abstract class SlowModelChecks {
     }
 
     /** Returns the Boolean constants that select what is explored, as opposed to the safeguards. */
-    abstract Set<String> options();
+    protected abstract Set<String> options();
 
     Stream<String> configurations() {
         return configurations.keySet().stream().sorted();
@@ -83,9 +83,12 @@ abstract class SlowModelChecks {
 
     @Test
     void every_file_is_checked_and_each_broken_variant_lacks_exactly_one_part() throws IOException {
-        try (Stream<Path> files = Files.walk(MODEL.resolve(directory))) {
-            assertThat(files.map(file ->
-                                    MODEL.resolve(directory).relativize(file).toString())
+        Path root = MODEL.resolve(directory);
+        try (Stream<Path> files = Files.walk(root)) {
+            assertThat(files.map(root::relativize)
+                            // SitesModelIT checks this subdirectory of the policy model.
+                            .filter(file -> !file.startsWith("sites"))
+                            .map(Path::toString)
                             .filter(name -> name.endsWith(".cfg")))
                     .containsExactlyInAnyOrderElementsOf(
                             Stream.concat(configurations(), variants().map(name -> "broken/" + name + ".cfg"))
@@ -99,8 +102,20 @@ abstract class SlowModelChecks {
     }
 
     private Verdict check(String config, int workers) throws IOException, InterruptedException {
-        Verdict verdict = new ModelChecker(module, scratch, LIMIT).check(config, workers);
+        Verdict verdict = new ModelChecker(besideMainModule(config), scratch, LIMIT).check(config, workers);
         log.atInfo().log(verdict.toString());
         return verdict;
+    }
+
+    /** Returns the module, or a copy if it is in a subdirectory, where TLC would not find the main module. */
+    private Path besideMainModule(String config) throws IOException {
+        if (MODEL.equals(module.getParent())) {
+            return module;
+        }
+        Path copies = Files.createTempDirectory(scratch, "model");
+        Files.createDirectories(copies.resolve(directory).resolve("broken"));
+        Files.copy(MODEL.resolve(config), copies.resolve(config));
+        Files.copy(ProtocolModelIT.PROTOCOL, copies.resolve("Quorate.tla"));
+        return Files.copy(module, copies.resolve(module.getFileName()));
     }
 }
