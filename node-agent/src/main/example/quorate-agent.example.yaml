@@ -46,8 +46,8 @@ state_directory: /var/lib/quorate/state
 # Unit: absolute path. Default: lease below state_directory.
 #lease_directory: /run/quorate/lease
 
-# All voters of the cluster, including this node. The list must be the same on every node, and have an odd number of
-# entries. It is used to create the cluster; afterwards the topology in the Raft log applies.
+# All members of the cluster, including this node. The list must be the same on every node, and have an odd number of
+# voters. It is used to create the cluster; afterwards the topology in the Raft log applies.
 peers:
   # The name of the node.
   # Unit: name. Default: none, required.
@@ -71,6 +71,15 @@ peers:
     # The default of the setting load_balance on that node. "quorate-agent join" copies it to the node.
     # Unit: true or false. Default: true.
     load_balance: true
+    # The data center or availability zone of the node. Commits wait for a standby in another site if there is one.
+    # Unit: name. Default: none.
+    #site: west
+    # The standby from which this node streams when it can, like Patroni's tag replicatefrom.
+    # Unit: name. Default: the primary.
+    #upstream: node-b
+    # With false, the node is a read replica that does not vote, is never promoted and never acknowledges a commit.
+    # Unit: true or false. Default: true.
+    #voter: true
   - {name: node-b, raft: "127.0.0.2:7400", api: "127.0.0.2:7401", postgres: "127.0.0.2:5432"}
   - {name: node-c, raft: "127.0.0.3:7400", api: "127.0.0.3:7401", postgres: "127.0.0.3:5432"}
 

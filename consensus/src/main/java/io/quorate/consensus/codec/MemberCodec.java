@@ -4,8 +4,10 @@ import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.MemberKind;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Placement;
 import io.quorate.proto.v1.ChangeMember;
 import io.quorate.proto.v1.ChangeMemberRequest;
+import java.util.Optional;
 
 /**
  * Converts members and member changes to and from protobuf, for snapshots, the Raft log and client requests. This class
@@ -26,6 +28,9 @@ public final class MemberCodec {
                 .setNeverAcknowledges(!member.mayAcknowledge())
                 .setMaintenanceAsked(member.isMaintenanceRequested())
                 .setMoves(member.moves())
+                .setSite(member.placement().site())
+                .setUpstream(member.placement().upstream().map(NodeId::name).orElse(""))
+                .setNonVoting(!member.isVoter())
                 .build();
     }
 
@@ -44,7 +49,13 @@ public final class MemberCodec {
                         message.getRaftIncarnation(),
                         !message.getNeverAcknowledges(),
                         message.getMaintenanceAsked(),
-                        message.getMoves()));
+                        message.getMoves(),
+                        new Placement(
+                                message.getSite(),
+                                Optional.of(message.getUpstream())
+                                        .filter(name -> !name.isEmpty())
+                                        .map(NodeId::new),
+                                !message.getNonVoting())));
     }
 
     private static io.quorate.proto.v1.MemberKind toProto(MemberKind kind) {
@@ -69,6 +80,8 @@ public final class MemberCodec {
         change.priority().ifPresent(message::setPriority);
         change.mayAcknowledge().ifPresent(message::setMayAcknowledge);
         change.maintenance().ifPresent(message::setMaintenance);
+        change.site().ifPresent(message::setSite);
+        change.upstream().ifPresent(message::setUpstream);
         return message.build();
     }
 
@@ -82,6 +95,8 @@ public final class MemberCodec {
         Member.Change change = Member.Change.of(node);
         change = message.hasPriority() ? change.withPriority(message.getPriority()) : change;
         change = message.hasMayAcknowledge() ? change.withMayAcknowledge(message.getMayAcknowledge()) : change;
+        change = message.hasSite() ? change.withSite(message.getSite()) : change;
+        change = message.hasUpstream() ? change.withUpstream(message.getUpstream()) : change;
         return message.hasMaintenance() ? change.withMaintenance(message.getMaintenance()) : change;
     }
 
@@ -94,6 +109,8 @@ public final class MemberCodec {
         Member.Change change = Member.Change.of(node);
         change = message.hasPriority() ? change.withPriority(message.getPriority()) : change;
         change = message.hasMayAcknowledge() ? change.withMayAcknowledge(message.getMayAcknowledge()) : change;
+        change = message.hasSite() ? change.withSite(message.getSite()) : change;
+        change = message.hasUpstream() ? change.withUpstream(message.getUpstream()) : change;
         return message.hasMaintenance() ? change.withMaintenance(message.getMaintenance()) : change;
     }
 }

@@ -10,10 +10,13 @@ import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PauseState;
 import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.ReservedTimeline;
+import io.quorate.consensus.model.SitePolicy;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.Vacancy;
 import io.quorate.consensus.model.WalPosition;
 import io.quorate.proto.v1.SwitchoverKind;
+import io.quorate.proto.v1.SynchronousSite;
+import java.time.Duration;
 import java.util.Optional;
 
 /**
@@ -132,6 +135,14 @@ public final class ModelCodec {
                 .setAcknowledgements(settings.acknowledgements())
                 .setMaxLagOnFailoverBytes(settings.maxLagOnFailoverBytes())
                 .setEagerFailover(settings.eagerFailover())
+                .setSynchronousSite(
+                        switch (settings.sites().synchronousSite()) {
+                            case PREFER_REMOTE -> SynchronousSite.SYNCHRONOUS_SITE_PREFER_REMOTE;
+                            case REQUIRE_REMOTE -> SynchronousSite.SYNCHRONOUS_SITE_REQUIRE_REMOTE;
+                            case ANY -> SynchronousSite.SYNCHRONOUS_SITE_ANY;
+                        })
+                .setPreferredSite(settings.sites().preferredSite())
+                .setFailbackAfterMs(settings.sites().failbackAfter().toMillis())
                 .build();
     }
 
@@ -140,6 +151,13 @@ public final class ModelCodec {
         var margin = Fields.duration("lease_margin", message.getLeaseMarginMs());
         var interval = Fields.duration("renewal_interval", message.getRenewalIntervalMs());
         Durability durability = fromProto(message.getDurability());
+        var failbackAfter = Duration.ofMillis(Fields.count("failback_after", message.getFailbackAfterMs()));
+        var synchronousSite = switch (message.getSynchronousSite()) {
+            case SYNCHRONOUS_SITE_PREFER_REMOTE -> SitePolicy.SynchronousSite.PREFER_REMOTE;
+            case SYNCHRONOUS_SITE_REQUIRE_REMOTE -> SitePolicy.SynchronousSite.REQUIRE_REMOTE;
+            case SYNCHRONOUS_SITE_ANY -> SitePolicy.SynchronousSite.ANY;
+            case UNRECOGNIZED -> throw Fields.unknownValue("synchronous_site", message.getSynchronousSite());
+        };
         return Fields.checked(
                 "cluster settings",
                 () -> new ClusterSettings(
@@ -149,7 +167,8 @@ public final class ModelCodec {
                         durability,
                         message.getAcknowledgements(),
                         message.getMaxLagOnFailoverBytes(),
-                        message.getEagerFailover()));
+                        message.getEagerFailover(),
+                        new SitePolicy(synchronousSite, message.getPreferredSite(), failbackAfter)));
     }
 
     public static io.quorate.proto.v1.Durability toProto(Durability durability) {

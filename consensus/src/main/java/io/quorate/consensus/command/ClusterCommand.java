@@ -9,6 +9,7 @@ import io.quorate.consensus.model.LoggedDecision;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Placement;
 import io.quorate.consensus.model.ScheduledOperation;
 import io.quorate.consensus.model.SettingsVersion;
 import io.quorate.consensus.model.Switchover;
@@ -41,6 +42,9 @@ public sealed interface ClusterCommand {
 
     /** The first format version that supports an operator's requests in a paused cluster. */
     int PAUSE_FORMAT = 8;
+
+    /** The first format version that supports sites, cascading standbys and non-voting replicas. */
+    int SITES_FORMAT = 9;
 
     <R> R accept(CommandHandler<R> handler);
 
@@ -383,6 +387,9 @@ public sealed interface ClusterCommand {
     record AddMember(Member member, Optional<NodeId> inPlaceOf, String requestedBy) implements ClusterCommand {
         @Override
         public int formatVersion() {
+            if (!member.placement().equals(Placement.DEFAULT)) {
+                return SITES_FORMAT;
+            }
             return member.moves() > 0 ? RECONFIGURATION_FORMAT : ClusterState.FIRST_FORMAT_VERSION;
         }
 
@@ -400,8 +407,15 @@ public sealed interface ClusterCommand {
         }
     }
 
-    /** Changes a member's priority, its eligibility as a synchronous standby, or its maintenance mode. */
+    /** Changes the attributes of a member. */
     record ChangeMember(Member.Change change, String requestedBy) implements ClusterCommand {
+        @Override
+        public int formatVersion() {
+            return change.site().isPresent() || change.upstream().isPresent()
+                    ? SITES_FORMAT
+                    : ClusterState.FIRST_FORMAT_VERSION;
+        }
+
         @Override
         public <R> R accept(CommandHandler<R> handler) {
             return handler.changeMember(this);

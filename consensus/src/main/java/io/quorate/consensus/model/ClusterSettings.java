@@ -23,7 +23,8 @@ public record ClusterSettings(
         Durability durability,
         int acknowledgements,
         long maxLagOnFailoverBytes,
-        boolean eagerFailover) {
+        boolean eagerFailover,
+        SitePolicy sites) {
     public static final int MAX_ACKNOWLEDGEMENTS = 6;
 
     public static final ClusterSettings DEFAULT = new ClusterSettings(
@@ -39,6 +40,30 @@ public record ClusterSettings(
             throw new IllegalArgumentException("invalid value \"" + maxLagOnFailoverBytes
                     + "\" for max_lag_on_failover: expected 0 or more bytes");
         }
+        if (sites.requiresRemote() && durability != Durability.STRICT) {
+            throw new IllegalArgumentException(
+                    "synchronous_site=require_remote lets commits wait, which requires durability=strict: change both settings together");
+        }
+    }
+
+    /** Creates settings with the default policy for sites. */
+    public ClusterSettings(
+            Duration leaseDuration,
+            Duration leaseMargin,
+            Duration renewalInterval,
+            Durability durability,
+            int acknowledgements,
+            long maxLagOnFailoverBytes,
+            boolean eagerFailover) {
+        this(
+                leaseDuration,
+                leaseMargin,
+                renewalInterval,
+                durability,
+                acknowledgements,
+                maxLagOnFailoverBytes,
+                eagerFailover,
+                SitePolicy.DEFAULT);
     }
 
     /** Creates settings with eager failover disabled. */
@@ -54,12 +79,31 @@ public record ClusterSettings(
 
     public ClusterSettings withEagerFailover(boolean isOn) {
         return new ClusterSettings(
-                leaseDuration, leaseMargin, renewalInterval, durability, acknowledgements, maxLagOnFailoverBytes, isOn);
+                leaseDuration,
+                leaseMargin,
+                renewalInterval,
+                durability,
+                acknowledgements,
+                maxLagOnFailoverBytes,
+                isOn,
+                sites);
+    }
+
+    public ClusterSettings withSites(SitePolicy policy) {
+        return new ClusterSettings(
+                leaseDuration,
+                leaseMargin,
+                renewalInterval,
+                durability,
+                acknowledgements,
+                maxLagOnFailoverBytes,
+                eagerFailover,
+                policy);
     }
 
     public ClusterSettings withMaxLagOnFailover(long bytes) {
         return new ClusterSettings(
-                leaseDuration, leaseMargin, renewalInterval, durability, acknowledgements, bytes, eagerFailover);
+                leaseDuration, leaseMargin, renewalInterval, durability, acknowledgements, bytes, eagerFailover, sites);
     }
 
     public boolean isAsync() {

@@ -65,7 +65,7 @@ public record ClusterState(
         Optional<ClusterRelease> release,
         List<DatabaseReplacement> replacements) {
     /** The latest format version that this version of Quorate supports. */
-    public static final int FORMAT_VERSION = 8;
+    public static final int FORMAT_VERSION = 9;
     /** The format version in which every cluster is created. */
     public static final int FIRST_FORMAT_VERSION = 1;
 
@@ -184,7 +184,7 @@ public record ClusterState(
      */
     public Set<NodeId> survivors() {
         return members.values().stream()
-                .filter(Member::isData)
+                .filter(Member::isPromotable)
                 .filter(member -> member.raftIncarnation() == Member.FIRST_INCARNATION)
                 .map(Member::id)
                 .collect(Collectors.toCollection(TreeSet::new));
@@ -332,5 +332,19 @@ public record ClusterState(
         return position.timeline().equals(tip)
                 ? WalHistory.Relation.IN_LINE
                 : walHistory().relationTo(tip, position);
+    }
+
+    public Layout layout() {
+        return new Layout(members);
+    }
+
+    /** Returns the state without the read replicas whose status the node does not receive, for showing what it knows. */
+    public ClusterState visibleTo(NodeId node) {
+        List<Member> visible = members.values().stream()
+                .filter(member -> layout().exchangeStatus(node, member.id()))
+                .toList();
+        return visible.size() == members.size()
+                ? this
+                : change().members(visible).build();
     }
 }

@@ -29,7 +29,8 @@ public record Member(
         int raftIncarnation,
         boolean mayAcknowledge,
         boolean isMaintenanceRequested,
-        int moves) {
+        int moves,
+        Placement placement) {
     public static final int MAX_PRIORITY = 100;
     public static final int DEFAULT_PRIORITY = 50;
     public static final int FIRST_INCARNATION = 1;
@@ -54,7 +55,18 @@ public record Member(
             String postgresAddress,
             int priority,
             int raftIncarnation) {
-        this(id, kind, raftAddress, apiAddress, postgresAddress, priority, raftIncarnation, true, false, 0);
+        this(
+                id,
+                kind,
+                raftAddress,
+                apiAddress,
+                postgresAddress,
+                priority,
+                raftIncarnation,
+                true,
+                false,
+                0,
+                Placement.DEFAULT);
     }
 
     /**
@@ -93,7 +105,23 @@ public record Member(
                 number,
                 mayAcknowledge,
                 isMaintenanceRequested,
-                moves);
+                moves,
+                placement);
+    }
+
+    public Member withPlacement(Placement next) {
+        return new Member(
+                id,
+                kind,
+                raftAddress,
+                apiAddress,
+                postgresAddress,
+                priority,
+                raftIncarnation,
+                mayAcknowledge,
+                isMaintenanceRequested,
+                moves,
+                next);
     }
 
     /** Returns a copy of this member at other addresses, with one more move. */
@@ -108,7 +136,8 @@ public record Member(
                 raftIncarnation,
                 mayAcknowledge,
                 isMaintenanceRequested,
-                moves + 1);
+                moves + 1,
+                placement);
     }
 
     /** Returns the Raft address, the API address and, unless this is a witness, the PostgreSQL address. */
@@ -132,26 +161,49 @@ public record Member(
         return kind == MemberKind.DATA;
     }
 
+    public boolean isVoter() {
+        return placement.isVoter();
+    }
+
+    /** Returns true if the member takes part in elections of the primary, so that it can hold the lease. */
+    public boolean isPromotable() {
+        return isData() && isVoter();
+    }
+
     /**
      * A change to a member that an operator requests. Empty fields leave the member's value unchanged.
      *
      * @param priority the new priority, 0 to 100
      * @param mayAcknowledge whether the member may be a synchronous standby
      * @param maintenance whether the member is to be in maintenance mode
+     * @param site the new site, or an empty text for none
+     * @param upstream the name of the new upstream, or an empty text for none
      */
     public record Change(
-            NodeId node, Optional<Integer> priority, Optional<Boolean> mayAcknowledge, Optional<Boolean> maintenance) {
+            NodeId node,
+            Optional<Integer> priority,
+            Optional<Boolean> mayAcknowledge,
+            Optional<Boolean> maintenance,
+            Optional<String> site,
+            Optional<String> upstream) {
         /** Lists the properties that can be changed, for the error message about an empty change. */
         public static final String CHANGEABLE_PROPERTIES =
-                "the priority, the eligibility as a synchronous standby, or maintenance mode";
+                "the priority, the eligibility as a synchronous standby, maintenance mode, the site or the upstream";
 
         public Change {
             priority.ifPresent(number -> requirePriority(node, number));
+            site.ifPresent(name -> Placement.requireSite("site", name));
+            if (upstream.filter(name -> !name.isEmpty() && !NodeId.isValid(name))
+                    .isPresent()) {
+                throw new IllegalArgumentException(
+                        "invalid value \"" + upstream.get() + "\" for upstream: expected " + NodeId.RULE);
+            }
         }
 
         /** Returns an empty change for the node. Use the {@code with} methods to add to it. */
         public static Change of(NodeId node) {
-            return new Change(node, Optional.empty(), Optional.empty(), Optional.empty());
+            return new Change(
+                    node, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
         }
 
         /**
@@ -160,15 +212,23 @@ public record Member(
          * @throws IllegalArgumentException if the priority is out of range
          */
         public Change withPriority(int number) {
-            return new Change(node, Optional.of(number), mayAcknowledge, maintenance);
+            return new Change(node, Optional.of(number), mayAcknowledge, maintenance, site, upstream);
         }
 
         public Change withMayAcknowledge(boolean may) {
-            return new Change(node, priority, Optional.of(may), maintenance);
+            return new Change(node, priority, Optional.of(may), maintenance, site, upstream);
         }
 
         public Change withMaintenance(boolean isRequested) {
-            return new Change(node, priority, mayAcknowledge, Optional.of(isRequested));
+            return new Change(node, priority, mayAcknowledge, Optional.of(isRequested), site, upstream);
+        }
+
+        public Change withSite(String name) {
+            return new Change(node, priority, mayAcknowledge, maintenance, Optional.of(name), upstream);
+        }
+
+        public Change withUpstream(String name) {
+            return new Change(node, priority, mayAcknowledge, maintenance, site, Optional.of(name));
         }
 
         public boolean isEmpty() {
@@ -187,7 +247,13 @@ public record Member(
                     member.raftIncarnation,
                     mayAcknowledge.orElse(member.mayAcknowledge),
                     maintenance.orElse(member.isMaintenanceRequested),
-                    member.moves);
+                    member.moves,
+                    new Placement(
+                            site.orElse(member.placement.site()),
+                            upstream.isEmpty()
+                                    ? member.placement.upstream()
+                                    : upstream.filter(name -> !name.isEmpty()).map(NodeId::new),
+                            member.isVoter()));
         }
 
         /** Returns a description of the change for the event log. */
@@ -198,6 +264,10 @@ public record Member(
             priority.ifPresent(number -> parts.add("set the priority of " + node + " to " + number));
             mayAcknowledge.ifPresent(may ->
                     parts.add("made " + node + (may ? " eligible" : " ineligible") + " as a synchronous standby"));
+            site.ifPresent(name ->
+                    parts.add("set the site of " + node + " to " + (name.isEmpty() ? Placement.NO_SITE : name)));
+            upstream.ifPresent(name ->
+                    parts.add("set the upstream of " + node + " to " + (name.isEmpty() ? "the primary" : name)));
             return String.join(", ", parts);
         }
     }

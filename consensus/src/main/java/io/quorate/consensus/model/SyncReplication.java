@@ -5,6 +5,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * Defines whose promises make an election safe, as recorded by the holder of the last established epoch. No write is
@@ -111,5 +112,15 @@ public record SyncReplication(
         Set<NodeId> union = new HashSet<>(inEffect.standbys());
         union.addAll(members.keySet());
         return inEffect.acknowledgements() + promises > union.size();
+    }
+
+    /** Returns how many of the members have each acknowledged write. */
+    public int copies() {
+        return isAlone() ? 0 : members.size() - promises + 1;
+    }
+
+    /** Returns true if each acknowledged write is on a member other than the given ones. */
+    public boolean hasCopyOutside(Predicate<NodeId> nodes) {
+        return members.keySet().stream().filter(nodes).count() < copies();
     }
 }

@@ -6,6 +6,7 @@ import java.net.ConnectException;
 import java.net.Proxy;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -51,7 +52,10 @@ final class LinkWatch implements AutoCloseable {
      */
     private void check() {
         try {
-            List<RaftPeer> others = node.otherVoters();
+            List<RaftPeer> others = new ArrayList<>(node.otherVoters());
+            if (node.isReadyLeader()) {
+                others.addAll(node.listeners());
+            }
             leaderSeenAt = node.hasLeader() ? System.nanoTime() : leaderSeenAt;
             boolean waitsForAll = node.isReadyLeader() || System.nanoTime() - leaderSeenAt > SILENCE.toNanos();
             List<RaftPeer> responsive = node.responsiveAmong(others, SILENCE);

@@ -4,6 +4,7 @@ import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -43,11 +44,12 @@ final class RaftNames {
                 .setId(peerId(voter.node(), voter.incarnation()))
                 .setAddress(voter.address())
                 .setPriority(NO_PRIORITY)
+                .setStartupRole(voter.isListener() ? RaftPeerRole.LISTENER : RaftPeerRole.FOLLOWER)
                 .build();
     }
 
     static RaftPeer peer(Member member) {
-        return peer(new RaftVoter(member.id(), member.raftIncarnation(), member.raftAddress()));
+        return peer(new RaftVoter(member.id(), member.raftIncarnation(), member.raftAddress(), !member.isVoter()));
     }
 
     /** Returns the node name of a peer ID, without the incarnation. */

@@ -20,6 +20,7 @@ import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.proto.RaftProtos;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -261,6 +262,10 @@ final class RaftNode implements AutoCloseable {
         return List.copyOf(division.getRaftConf().getCurrentPeers());
     }
 
+    List<RaftPeer> listeners() {
+        return List.copyOf(division.getRaftConf().getCurrentPeers(RaftPeerRole.LISTENER));
+    }
+
     /**
      * Returns false while a change of the voters is in progress. Until the change is committed, a majority of the
      * previous voters must agree as well.
@@ -280,10 +285,11 @@ final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Changes the set of voters. The request fails if the current voters differ from {@code present}. A new voter
+     * Changes the voters and the listeners. The request fails if the current voters differ from {@code present}. A new voter
      * starts voting once it has caught up.
      */
-    CompletableFuture<RaftClientReply> changeVoters(List<RaftPeer> present, List<RaftPeer> next) throws IOException {
+    CompletableFuture<RaftClientReply> changeVoters(
+            List<RaftPeer> present, List<RaftPeer> next, List<RaftPeer> nextListeners) throws IOException {
         return server.setConfigurationAsync(new SetConfigurationRequest(
                 client,
                 server.getId(),
@@ -293,6 +299,8 @@ final class RaftNode implements AutoCloseable {
                         .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
                         .setServersInCurrentConf(present)
                         .setServersInNewConf(next)
+                        .setListenersInCurrentConf(listeners())
+                        .setListenersInNewConf(nextListeners)
                         .build()));
     }
 

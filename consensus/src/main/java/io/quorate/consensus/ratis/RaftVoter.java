@@ -9,8 +9,13 @@ import io.quorate.consensus.model.NodeId;
  * @param incarnation the number of the node's Raft identity, starting at 1; a node that has lost its Raft directory
  *     rejoins with a new number
  * @param address the {@code host:port} at which the other voters reach this voter
+ * @param isListener true if the node only receives the Raft log
  */
-public record RaftVoter(NodeId node, int incarnation, String address) {
+public record RaftVoter(NodeId node, int incarnation, String address, boolean isListener) {
+    public RaftVoter(NodeId node, int incarnation, String address) {
+        this(node, incarnation, address, false);
+    }
+
     public RaftVoter {
         if (incarnation < 1) {
             throw new IllegalArgumentException("invalid value \"" + incarnation + "\" for the Raft incarnation of "

@@ -105,7 +105,7 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
 
     @Override
     public boolean isVoter(Member member) {
-        return node.voters().contains(RaftNames.peer(member));
+        return (member.isVoter() ? node.voters() : node.listeners()).contains(RaftNames.peer(member));
     }
 
     @Override

@@ -17,6 +17,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftPeer;
 import org.slf4j.Logger;
@@ -66,8 +67,9 @@ final class VoterChanges {
             return;
         }
         ClusterState recorded = applied.get().state();
-        Set<String> voters =
-                node.voters().stream().map(peer -> peer.getId().toString()).collect(Collectors.toSet());
+        Set<String> voters = Stream.concat(node.voters().stream(), node.listeners().stream())
+                .map(peer -> peer.getId().toString())
+                .collect(Collectors.toSet());
         Set<String> members = recorded.members().values().stream()
                 .map(member ->
                         RaftNames.peerId(member.id(), member.raftIncarnation()).toString())
@@ -84,24 +86,23 @@ final class VoterChanges {
     private void change(ClusterState recorded) {
         List<RaftPeer> voters = node.voters();
         try {
-            List<RaftPeer> members = new ArrayList<>(
-                    recorded.members().values().stream().map(RaftNames::peer).toList());
+            List<RaftPeer> members = peers(recorded, true);
             Optional<RaftPeer> leaving =
                     voters.stream().filter(voter -> !members.contains(voter)).findFirst();
             if (leaving.isPresent()) {
                 remove(leaving.get(), voters);
                 return;
             }
-            // Use a random order, so that a member that listens but never catches up cannot block the others.
-            Collections.shuffle(members);
+
             for (RaftPeer member : members) {
                 if (!voters.contains(member) && listens(member)) {
                     List<RaftPeer> more = new ArrayList<>(voters);
                     more.add(member);
-                    set(voters, more);
+                    set(voters, more, node.listeners());
                     return;
                 }
             }
+            changeListeners(voters, peers(recorded, false));
         } catch (IOException | ExecutionException | TimeoutException | RuntimeException e) {
             LOG.atWarn()
                     .addKeyValue("voters", voters)
@@ -111,6 +112,32 @@ final class VoterChanges {
             Thread.currentThread().interrupt();
         } finally {
             isInProgress.set(false);
+        }
+    }
+
+    /** Returns the peers in a random order, so that a member that listens but never catches up cannot block the others. */
+    private static List<RaftPeer> peers(ClusterState recorded, boolean areVoters) {
+        List<RaftPeer> peers = new ArrayList<>(recorded.members().values().stream()
+                .filter(member -> member.isVoter() == areVoters)
+                .map(RaftNames::peer)
+                .toList());
+        Collections.shuffle(peers);
+        return peers;
+    }
+
+    /** Removes the listeners that are no longer members, or else adds one. Listeners count in no majority. */
+    private void changeListeners(List<RaftPeer> voters, List<RaftPeer> replicas)
+            throws IOException, ExecutionException, InterruptedException, TimeoutException {
+        List<RaftPeer> present = node.listeners();
+        List<RaftPeer> next = new ArrayList<>(present);
+        if (!next.retainAll(replicas)) {
+            replicas.stream()
+                    .filter(replica -> !present.contains(replica) && listens(replica))
+                    .findFirst()
+                    .ifPresent(next::add);
+        }
+        if (!next.equals(present)) {
+            set(voters, voters, next);
         }
     }
 
@@ -132,7 +159,7 @@ final class VoterChanges {
             handOver(others);
             return;
         }
-        set(voters, others);
+        set(voters, others, node.listeners());
     }
 
     /**
@@ -164,15 +191,17 @@ final class VoterChanges {
         }
     }
 
-    private void set(List<RaftPeer> present, List<RaftPeer> next)
+    private void set(List<RaftPeer> present, List<RaftPeer> next, List<RaftPeer> listeners)
             throws IOException, ExecutionException, InterruptedException, TimeoutException {
-        RaftClientReply reply = node.changeVoters(present, next).get(DEADLINE.toMillis(), TimeUnit.MILLISECONDS);
+        RaftClientReply reply =
+                node.changeVoters(present, next, listeners).get(DEADLINE.toMillis(), TimeUnit.MILLISECONDS);
         if (!reply.isSuccess()) {
             throw new IOException(String.valueOf(reply.getException()));
         }
         LOG.atInfo()
                 .addKeyValue("before", present)
                 .addKeyValue("now", next)
+                .addKeyValue("listeners", listeners)
                 .log("the voters of the Raft group have changed");
     }
 

@@ -1,12 +1,15 @@
 package io.quorate.consensus.statemachine;
 
+import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.FoundCluster;
 import io.quorate.consensus.command.ClusterCommand.RecordSystemIdentifier;
 import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.command.Rejection.Code;
 import io.quorate.consensus.command.Transition;
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Layout;
 import io.quorate.consensus.model.Member;
+import io.quorate.consensus.model.Placement;
 import java.util.Optional;
 
 /**
@@ -19,7 +22,8 @@ final class BootstrapTransitions {
     /**
      * Creates the cluster with its name, members and settings. The cluster must not exist yet (ALREADY_FOUNDED, even
      * for an identical command). It needs a name and members with unique names, at least one of which runs PostgreSQL
-     * (TOPOLOGY_NOT_VALID).
+     * (TOPOLOGY_NOT_VALID). A cluster whose members have a placement starts in the format for sites, because an earlier
+     * agent cannot read the configuration file that names one.
      */
     static Transition bootstrap(ClusterState state, FoundCluster command) {
         if (state.isBootstrapped()) {
@@ -36,11 +40,18 @@ final class BootstrapTransitions {
             return Transition.rejected(
                     state, Code.TOPOLOGY_NOT_VALID, "a member name appears more than once in " + command.members());
         }
-        if (command.members().stream().noneMatch(Member::isData)) {
+        if (command.members().stream().noneMatch(Member::isPromotable)) {
             return Transition.rejected(state, Code.TOPOLOGY_NOT_VALID, "no member runs PostgreSQL");
         }
+        Optional<String> defect = Layout.of(command.members()).defect();
+        if (defect.isPresent()) {
+            return Transition.rejected(state, Code.TOPOLOGY_NOT_VALID, defect.get());
+        }
+        boolean hasPlacement = command.members().stream()
+                .anyMatch(member -> !member.placement().equals(Placement.DEFAULT));
         return Transition.applied(state.change()
                 .cluster(command.cluster())
+                .formatVersion(hasPlacement ? ClusterCommand.SITES_FORMAT : state.formatVersion())
                 .members(command.members())
                 .settings(command.settings())
                 .build());

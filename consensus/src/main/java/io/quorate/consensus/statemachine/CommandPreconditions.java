@@ -8,6 +8,7 @@ import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -84,5 +85,28 @@ final class CommandPreconditions {
 
     static Transition refused(ClusterState state, Rejection reason) {
         return new Transition(state, Optional.of(reason));
+    }
+
+    /** Checks that the node runs PostgreSQL and is not a read replica (UNKNOWN_MEMBER, NOT_A_DATA_MEMBER). */
+    static Optional<Rejection> isPromotable(ClusterState state, NodeId node) {
+        return state.layout().placementOf(node).isVoter()
+                ? isDataMember(state, node)
+                : refuse(Code.NOT_A_DATA_MEMBER, node + " is a non-voting replica and is never promoted");
+    }
+
+    /**
+     * Applies a change of the members or the policy, unless the result cannot work (TOPOLOGY_NOT_VALID). A conflict that a
+     * quorum recovery has left does not prevent the changes that repair it.
+     */
+    static Transition ifLayoutWorks(ClusterState before, ClusterState after) {
+        List<String> known = before.layout().conflictsWith(before.settings().sites());
+        return after.layout()
+                .defect()
+                .or(() -> after.layout().conflictsWith(after.settings().sites()).stream()
+                        .filter(conflict -> !known.contains(conflict))
+                        .findFirst()
+                        .map(conflict -> conflict + ": see 'clusterctl member list' and 'clusterctl policy show'"))
+                .map(reason -> Transition.rejected(before, Code.TOPOLOGY_NOT_VALID, reason))
+                .orElseGet(() -> Transition.applied(after));
     }
 }

@@ -229,7 +229,7 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
     private Optional<String> findInvalidPromise(List<Promise> promises) {
         Set<NodeId> seen = new HashSet<>();
         for (Promise reported : promises) {
-            Optional<Rejection> notData = CommandPreconditions.isDataMember(state, reported.node());
+            Optional<Rejection> notData = CommandPreconditions.isPromotable(state, reported.node());
             if (notData.isPresent()) {
                 return Optional.of(notData.get().detail());
             }

@@ -62,7 +62,7 @@ final class GrantTransitions {
     static Optional<Rejection> mayGrant(ClusterState state, NodeId node, Epoch epoch) {
         return hasNoLeaseHolder(state)
                 .or(() -> isNextEpoch(state, epoch))
-                .or(() -> CommandPreconditions.isDataMember(state, node));
+                .or(() -> CommandPreconditions.isPromotable(state, node));
     }
 
     static StateBuilder withLease(ClusterState state, Lease lease) {

@@ -166,7 +166,8 @@ public final class Invariants {
         Lease lease = after.lease().get();
         Member holder = after.members().get(lease.holder());
         violations.addUnless(
-                holder != null && holder.isData(), "the lease holder " + lease.holder() + " is not a data member");
+                holder != null && holder.isPromotable(),
+                "the lease holder " + lease.holder() + " is not a data member");
         violations.addUnless(
                 holder == null || !holder.isMaintenanceRequested(),
                 "the lease holder " + lease.holder() + " is in maintenance mode");

@@ -7,6 +7,7 @@ import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.command.Rejection.Code;
 import io.quorate.consensus.command.Transition;
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Layout;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
@@ -51,13 +52,18 @@ final class MemberTransitions {
             return CommandPreconditions.refused(state, refusal.get());
         }
         List<Member> members = without(state, command.inPlaceOf());
+        if (!command.inPlaceOf().equals(Optional.of(member.id()))) {
+            members = new ArrayList<>(Layout.of(members).withoutMissingUpstreams());
+        }
         members.add(member);
-        return Transition.applied(state.change()
-                .members(members)
-                .departed(departed(state, command.inPlaceOf()))
-                .lastRaftIncarnation(member.raftIncarnation())
-                .sync(isMove(state, command) && member.isData() ? nextRevision(state) : state.sync())
-                .build());
+        return CommandPreconditions.ifLayoutWorks(
+                state,
+                state.change()
+                        .members(members)
+                        .departed(departed(state, command.inPlaceOf()))
+                        .lastRaftIncarnation(member.raftIncarnation())
+                        .sync(isMove(state, command) && member.isData() ? nextRevision(state) : state.sync())
+                        .build());
     }
 
     private static boolean isMove(ClusterState state, AddMember command) {
@@ -90,15 +96,18 @@ final class MemberTransitions {
         if (refusal.isPresent()) {
             return CommandPreconditions.refused(state, refusal.get());
         }
-        return Transition.applied(state.change()
-                .members(without(state, Optional.of(command.node())))
-                .departed(departed(state, Optional.of(command.node())))
-                .build());
+        return CommandPreconditions.ifLayoutWorks(
+                state,
+                state.change()
+                        .members(Layout.of(without(state, Optional.of(command.node())))
+                                .withoutMissingUpstreams())
+                        .departed(departed(state, Optional.of(command.node())))
+                        .build());
     }
 
     /**
      * Changes the properties of a member. The node must be a member (UNKNOWN_MEMBER) that runs PostgreSQL
-     * (NOT_A_DATA_MEMBER). The lease holder cannot enter maintenance mode (LEASE_IS_HELD). A node that is part of a
+     * (NOT_A_DATA_MEMBER), unless only its site changes. The lease holder cannot enter maintenance mode (LEASE_IS_HELD). A node that is part of a
      * pending switchover can neither enter maintenance mode nor get priority 0 (SWITCHOVER_PENDING).
      *
      * <p>Maintenance mode takes effect once the cluster no longer relies on the node
@@ -108,7 +117,10 @@ final class MemberTransitions {
      */
     static Transition change(ClusterState state, ChangeMember command) {
         Member.Change change = command.change();
+        boolean isOnlySite =
+                change.site().map(Member.Change.of(change.node())::withSite).equals(Optional.of(change));
         Optional<Rejection> refusal = CommandPreconditions.isDataMember(state, change.node())
+                .filter(rejection -> !isOnlySite || rejection.code() == Code.UNKNOWN_MEMBER)
                 .or(() -> change.maintenance().orElse(false) ? isFree(state, change.node()) : Optional.empty())
                 .or(() -> change.priority().equals(Optional.of(0))
                         ? isInSwitchover(state, change.node())
@@ -119,7 +131,8 @@ final class MemberTransitions {
         Member member = Objects.requireNonNull(state.members().get(change.node()));
         Member changed = change.appliedTo(member);
         ClusterState next = with(state, changed);
-        return Transition.applied(
+        return CommandPreconditions.ifLayoutWorks(
+                state,
                 changed.canBeSynchronous() == member.canBeSynchronous()
                         ? next
                         : next.change().sync(nextRevision(state)).build());
@@ -159,7 +172,7 @@ final class MemberTransitions {
                     node + " is not a cluster member; the members are "
                             + state.members().keySet());
         }
-        if (!member.isData()) {
+        if (!member.isPromotable()) {
             return Optional.empty();
         }
         return isFree(state, node).or(() -> isNotNeeded(state, node));

@@ -37,11 +37,13 @@ final class PolicyTransitions {
         List<PolicyVersion> versions = new ArrayList<>(state.policyVersions());
         versions.add(version);
         PolicyVersion active = state.policies().outgoing().orElse(state.desiredPolicy());
-        return Transition.applied(state.change()
-                .settings(version.settings())
-                .policies(new PolicyLog(
-                        versions, Optional.of(active), state.policies().asyncSwitches()))
-                .build());
+        return CommandPreconditions.ifLayoutWorks(
+                state,
+                state.change()
+                        .settings(version.settings())
+                        .policies(new PolicyLog(
+                                versions, Optional.of(active), state.policies().asyncSwitches()))
+                        .build());
     }
 
     /**

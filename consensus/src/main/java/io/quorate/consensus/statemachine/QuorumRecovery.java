@@ -4,10 +4,12 @@ import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.DecisionLog;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Layout;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PauseState;
+import io.quorate.consensus.model.Placement;
 import io.quorate.consensus.model.ReservedTimeline;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.Vacancy;
@@ -76,11 +78,9 @@ public final class QuorumRecovery {
         // quorum.
         boolean blocksElection = !lost.isEmpty() && last.hasJustBeenRecovered();
         require(
-                !moved.isEmpty()
-                        || blocksElection
-                        || 2 * lost.size() >= last.members().size(),
+                !moved.isEmpty() || blocksElection || !last.layout().hasMajority(node -> !lost.contains(node)),
                 "the lost members " + new TreeSet<>(lost) + " are not a majority of "
-                        + last.members().keySet()
+                        + last.layout().voters()
                         + ", so the remaining members still have a quorum (a member that never joined must be listed as lost too)");
         List<Member> survivors = last.members().values().stream()
                 .filter(member -> !lost.contains(member.id()))
@@ -89,12 +89,19 @@ public final class QuorumRecovery {
                 .map(member -> member.withRaftIncarnation(Member.FIRST_INCARNATION))
                 .toList();
         require(survivors.stream().anyMatch(Member::isData), "no surviving member runs PostgreSQL");
+        if (survivors.stream().noneMatch(Member::isPromotable)) {
+            // The read replicas have the last copies. They keep priority 0, so only a forced failover promotes one.
+            survivors = survivors.stream()
+                    .map(member -> member.withPlacement(
+                            Placement.DEFAULT.withSite(member.placement().site())))
+                    .toList();
+        }
         if (!moved.isEmpty()) {
             requireDistinctAddresses(survivors);
         }
         Epoch epoch = last.lastEpoch().afterRecovery();
         return last.change()
-                .members(survivors)
+                .members(Layout.of(survivors).withoutMissingUpstreams())
                 .departed(departed(last, lost))
                 .lastRaftIncarnation(Member.FIRST_INCARNATION)
                 .lease(Optional.empty())

@@ -29,7 +29,7 @@ final class SwitchoverTransitions {
     static Transition begin(ClusterState state, BeginSwitchover command) {
         Optional<Rejection> refusal = isNext(state, command)
                 .or(() -> isAllowedInPause(state, command) ? Optional.empty() : CommandPreconditions.isRunning(state))
-                .or(() -> CommandPreconditions.isDataMember(state, command.to()))
+                .or(() -> CommandPreconditions.isPromotable(state, command.to()))
                 .or(() -> handsOver(state, command))
                 .or(() -> changesHolder(state, command))
                 .or(() -> isNotInMaintenance(state, command.to()));

@@ -125,8 +125,16 @@ public final class ActiveSettings {
                         member.isData() ? member.postgresAddress() : NOT_SET)
                 .forEach((setting, text) -> values.put(peerKey(name, setting), new Value(address, text)));
         Map.of(
-                        PeerSettings.PRIORITY, String.valueOf(member.priority()),
-                        PeerSettings.SYNC, String.valueOf(member.mayAcknowledge()))
+                        PeerSettings.PRIORITY,
+                        String.valueOf(member.priority()),
+                        PeerSettings.SYNC,
+                        String.valueOf(member.mayAcknowledge()),
+                        PeerSettings.SITE,
+                        member.placement().site().isEmpty()
+                                ? NOT_SET
+                                : member.placement().site(),
+                        PeerSettings.UPSTREAM,
+                        member.placement().upstream().map(NodeId::name).orElse(NOT_SET))
                 .forEach(
                         (setting, text) -> values.put(peerKey(name, setting), new Value(Origin.MEMBER_PROPERTY, text)));
     }

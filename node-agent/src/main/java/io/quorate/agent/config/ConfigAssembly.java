@@ -201,11 +201,14 @@ final class ConfigAssembly {
 
     private List<String> warnings() {
         List<String> warnings = new ArrayList<>();
-        if (peers.size() % 2 == 0) {
-            warnings.add("peers: " + peers.size() + " voters tolerate no more node failures than " + (peers.size() - 1)
+        long voters = peers.stream()
+                .filter(peer -> peer.find(PeerSettings.VOTER).orElse(true))
+                .count();
+        if (voters % 2 == 0) {
+            warnings.add("peers: " + voters + " voters tolerate no more node failures than " + (voters - 1)
                     + " voters: an odd number is recommended");
         }
-        if (peers.size() == 1) {
+        if (voters == 1) {
             warnings.add("peers: the cluster has only one voter, so failover is not possible");
         }
         if (values.get(Schema.HTTP_TLS) && values.isMissing(Schema.LISTEN_HTTP)) {

@@ -8,6 +8,8 @@ import io.quorate.common.Quantities;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.MemberKind;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Placement;
+import io.quorate.consensus.model.SitePolicy;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,6 +33,21 @@ record Format<T>(Class<T> type, String unit, String expected, Function<String, T
 
     static final Format<String> NAME = new Format<>(String.class, "name", NodeId.RULE, text -> new NodeId(text).name());
     static final Format<NodeId> NODE = new Format<>(NodeId.class, "name", NodeId.RULE, NodeId::new);
+    static final Format<String> SITE = new Format<>(
+            String.class,
+            "name",
+            Placement.SITE_RULE,
+            text -> Placement.DEFAULT.withSite(text).site());
+    static final Format<SitePolicy.SynchronousSite> SYNCHRONOUS_SITE = choice(
+            "prefer_remote, require_remote or any",
+            SitePolicy.SynchronousSite.class,
+            Map.of(
+                    "prefer_remote",
+                    SitePolicy.SynchronousSite.PREFER_REMOTE,
+                    "require_remote",
+                    SitePolicy.SynchronousSite.REQUIRE_REMOTE,
+                    "any",
+                    SitePolicy.SynchronousSite.ANY));
     static final Format<Address> ADDRESS = new Format<>(Address.class, "host:port", Address.RULE, Address::parse);
     static final Format<Long> RATE = new Format<>(
             Long.class, "size per second (MB, GB), or off", CloneOptions.RATE_RULE, CloneOptions::bytesPerSecond);

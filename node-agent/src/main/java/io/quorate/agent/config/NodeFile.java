@@ -3,6 +3,7 @@ package io.quorate.agent.config;
 import io.quorate.agent.config.LoadedConfig.EffectiveValue;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Placement;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -179,6 +180,16 @@ public record NodeFile(
         // Only the creation of a cluster reads this key, and older versions of the agent refuse it.
         if (!member.mayAcknowledge() && self.raftIncarnation() == Member.FIRST_INCARNATION) {
             values.put(PeerSettings.SYNC.path(), "false");
+        }
+        Placement placement = member.placement();
+        if (self.raftIncarnation() == Member.FIRST_INCARNATION) {
+            if (!placement.site().isEmpty()) {
+                values.put(PeerSettings.SITE.path(), placement.site());
+            }
+            placement.upstream().ifPresent(upstream -> values.put(PeerSettings.UPSTREAM.path(), upstream.name()));
+        }
+        if (!placement.isVoter()) {
+            values.put(PeerSettings.VOTER.path(), "false");
         }
         if (notLoadBalanced.contains(member.id())) {
             values.put(PeerSettings.LOAD_BALANCE.path(), "false");

@@ -1,6 +1,7 @@
 package io.quorate.agent.config;
 
 import io.quorate.consensus.model.Durability;
+import io.quorate.consensus.model.Layout;
 import io.quorate.consensus.model.MemberKind;
 import io.quorate.consensus.model.NodeId;
 import java.util.HashMap;
@@ -30,6 +31,7 @@ final class PeerRules {
         names();
         addresses();
         synchronousStandbys();
+        layout();
         own().ifPresentOrElse(this::kind, this::missing);
         if (peers.stream().allMatch(peer -> peer.isMissing(PeerSettings.POSTGRES))) {
             peers.get(0)
@@ -66,6 +68,19 @@ final class PeerRules {
                             "invalid value \"false\" with durability strict: commits need " + required
                                     + " synchronous standbys, but only " + standbys
                                     + " would remain. Remove this setting, reduce acknowledgements or use durability quorum");
+        }
+    }
+
+    /** Checks the layout, unless an entry has an invalid value that was reported already. */
+    private void layout() {
+        List<Setting<?>> needed = List.of(
+                PeerSettings.NAME, PeerSettings.RAFT, PeerSettings.API, PeerSettings.PRIORITY, PeerSettings.SYNC);
+        if (peers.stream()
+                .allMatch(peer ->
+                        needed.stream().allMatch(setting -> peer.find(setting).isPresent()))) {
+            Layout layout = Layout.of(peers.stream().map(PeerSettings::member).toList());
+            peers.forEach(peer -> layout.defect(PeerSettings.member(peer))
+                    .ifPresent(defect -> peer.reportError(PeerSettings.NAME, defect)));
         }
     }
 

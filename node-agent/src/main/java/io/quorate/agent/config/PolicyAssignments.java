@@ -1,12 +1,23 @@
 package io.quorate.agent.config;
 
 import io.quorate.consensus.model.ClusterSettings;
+import io.quorate.consensus.model.Placement;
+import io.quorate.consensus.model.SitePolicy;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
 /** Parses changes of the policy, which have the names and the syntax of the agent configuration file. */
 public final class PolicyAssignments {
+    // The agent configuration file does not have these three settings.
+    private static final Setting<SitePolicy.SynchronousSite> SYNCHRONOUS_SITE =
+            Setting.required("synchronous_site", Scope.SHARED, Format.SYNCHRONOUS_SITE);
+    private static final Setting<String> PREFERRED_SITE = Setting.required("preferred_site", Scope.SHARED, Format.NAME);
+    private static final Setting<Duration> FAILBACK_AFTER =
+            Setting.required("failback_after", Scope.SHARED, Format.duration(Duration.ZERO, Duration.ofDays(7)));
+
     private final Map<String, String> texts;
 
     private PolicyAssignments(Map<String, String> texts) {
@@ -20,6 +31,7 @@ public final class PolicyAssignments {
      */
     public static ClusterSettings apply(ClusterSettings policy, Map<String, String> texts) {
         Set<String> names = new TreeSet<>(ActiveSettings.POLICY.keySet());
+        names.addAll(List.of(SYNCHRONOUS_SITE.path(), PREFERRED_SITE.path(), FAILBACK_AFTER.path()));
         for (String name : texts.keySet()) {
             if (!names.contains(name)) {
                 throw new IllegalArgumentException(
@@ -35,6 +47,8 @@ public final class PolicyAssignments {
     }
 
     private ClusterSettings applyTo(ClusterSettings policy) {
+        SitePolicy sites = policy.sites();
+        String preferred = value(PREFERRED_SITE, sites.preferredSite());
         return new ClusterSettings(
                 value(Schema.LEASE_DURATION, policy.leaseDuration()),
                 value(Schema.LEASE_MARGIN, policy.leaseMargin()),
@@ -42,7 +56,11 @@ public final class PolicyAssignments {
                 value(Schema.DURABILITY, policy.durability()),
                 value(Schema.ACKNOWLEDGEMENTS, policy.acknowledgements()),
                 value(Schema.MAX_LAG_ON_FAILOVER, policy.maxLagOnFailoverBytes()),
-                value(Schema.EAGER_FAILOVER, policy.eagerFailover()));
+                value(Schema.EAGER_FAILOVER, policy.eagerFailover()),
+                new SitePolicy(
+                        value(SYNCHRONOUS_SITE, sites.synchronousSite()),
+                        preferred.equals(Placement.NO_SITE) ? "" : preferred,
+                        value(FAILBACK_AFTER, sites.failbackAfter())));
     }
 
     private <T> T value(Setting<T> setting, T current) {
