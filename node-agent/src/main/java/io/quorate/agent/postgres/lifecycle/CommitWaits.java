@@ -11,12 +11,15 @@ import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.StandbyName;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.MoveCounts;
 import io.quorate.consensus.model.SyncSet;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Applies synchronous_standby_names and confirms that it is in effect. Only the operations thread uses this class.
@@ -28,7 +31,9 @@ import java.util.Optional;
  * <li>A new connection shows the list. Its backend is a child of the postmaster, so the postmaster has read the list
  * and has signaled all older processes to read it too.
  * <li>Every WAL sender with an epoch suffix that had started by then has exited. A WAL sender that was just starting
- * reads the list before it processes a reply from its standby, because it was signaled before that moment.
+ * reads the list before it processes a reply from its standby, because it was signaled before that moment. A WAL
+ * sender takes only two things from the list: the count, and whether it is listed itself. It can therefore stay if both are
+ * the same as in the list that was confirmed last, which spares commits the round trips of a new connection.
  * <li>If the list was empty before, a checkpoint requested after that has completed. The checkpointer reads the
  * configuration before it begins a checkpoint.
  * </ol>
@@ -51,7 +56,9 @@ public final class CommitWaits {
     private static final String TERMINATE_OLDER_SENDERS =
             "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity"
                     + " WHERE backend_type = 'walsender' AND application_name ~* '" + StandbyName.PATTERN
-                    + "' AND backend_start <= ?::timestamptz";
+                    + "' AND backend_start <= ?::timestamptz AND application_name ~* ?";
+
+    private static final String ALL_SENDERS = ".*";
 
     private final ServerContext context;
     private Optional<Confirmation> confirmed = Optional.empty();
@@ -78,9 +85,7 @@ public final class CommitWaits {
             throw new OperationFailed("the server is primary in epoch " + before.epoch() + ", not in epoch " + epoch);
         }
         Confirmation wanted = new Confirmation(
-                before.serverStart(),
-                epoch,
-                SyncList.text(epoch, set, context.cluster().moves()));
+                before.serverStart(), epoch, set, context.cluster().moves());
         if (!before.list().equals(wanted.list()) || !confirmed.equals(Optional.of(wanted))) {
             applyAndConfirm(session, before, wanted, deadline);
         }
@@ -102,9 +107,7 @@ public final class CommitWaits {
                 session,
                 before,
                 new Confirmation(
-                        before.serverStart(),
-                        epoch,
-                        SyncList.text(epoch, set, context.cluster().moves())),
+                        before.serverStart(), epoch, set, context.cluster().moves()),
                 deadline);
     }
 
@@ -119,6 +122,10 @@ public final class CommitWaits {
 
     private void applyAndConfirm(ServerSession session, SessionState before, Confirmation wanted, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
+        String affected = confirmed
+                .filter(last -> last.list().equals(before.list()))
+                .map(wanted::affectedSince)
+                .orElse(ALL_SENDERS);
         confirmed = Optional.empty();
         // A value set with ALTER SYSTEM would take precedence.
         new ManagedFiles(context).cleanAutoConfig(context.files().data());
@@ -127,7 +134,7 @@ public final class CommitWaits {
         context.live().writeStandbySlots(wanted.epoch());
         context.live().reload(session, deadline);
         String moment = awaitNewConnection(wanted, deadline);
-        terminateOlderSenders(session, moment, deadline);
+        terminateOlderSenders(session, moment, affected, deadline);
         if (!isWaitingOn && !wanted.list().isEmpty()) {
             Checkpoints.runImmediate(context, session, deadline);
             context.live().writeStandbys(wanted.list(), true);
@@ -163,16 +170,36 @@ public final class CommitWaits {
      * Terminates the WAL senders that started before the given time. Their standbys reconnect within
      * wal_retrieve_retry_interval.
      */
-    private static void terminateOlderSenders(ServerSession session, String moment, Deadline deadline)
+    private static void terminateOlderSenders(ServerSession session, String moment, String names, Deadline deadline)
             throws SQLException, OperationFailed, InterruptedException {
         if (!deadline.poll(
-                POLL, () -> session.text(TERMINATE_OLDER_SENDERS, moment).equals("0"))) {
+                POLL, () -> session.text(TERMINATE_OLDER_SENDERS, moment, names).equals("0"))) {
             throw new OperationFailed("WAL senders that may still use an older synchronous_standby_names did not exit");
         }
     }
 
     /** The list and epoch that have been confirmed, and the start time of the server to which they apply. */
-    private record Confirmation(String serverStart, Epoch epoch, String list) {}
+    private record Confirmation(String serverStart, Epoch epoch, SyncSet set, MoveCounts moves) {
+        String list() {
+            return SyncList.text(epoch, set, moves);
+        }
+
+        /** Returns a regular expression for the names of the WAL senders to which this list means something else. */
+        String affectedSince(Confirmation last) {
+            SyncSet old = last.set();
+            if (!last.equals(new Confirmation(serverStart, epoch, old, moves))
+                    || old.acknowledgements() != set.acknowledgements()
+                    || !old.canAcknowledge()
+                    || !set.canAcknowledge()) {
+                return ALL_SENDERS;
+            }
+            return Stream.concat(old.standbys().stream(), set.standbys().stream())
+                    .filter(node ->
+                            old.standbys().contains(node) != set.standbys().contains(node))
+                    .map(node -> new StandbyName(node, moves.of(node), epoch).toString())
+                    .collect(Collectors.joining("|", "^(", ")$"));
+        }
+    }
 
     /** The list, epoch and times that one session reports. */
     private record SessionState(String list, Epoch epoch, String time, String serverStart) {
