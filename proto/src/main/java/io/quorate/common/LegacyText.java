@@ -256,6 +256,9 @@ public final class LegacyText {
         private Released() {}
     }
 
+    /** Begins the stored reason for which a primary releases its lease in a switchover. */
+    public static final String RELEASED_FOR_SWITCHOVER = "switchover to ";
+
     private LegacyText() {}
 
     /** Returns the stored reason for {@link PromotionCause#FORCED_FAILOVER}. */

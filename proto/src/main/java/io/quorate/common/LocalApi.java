@@ -25,6 +25,7 @@ public final class LocalApi {
             "quorate.v1.ClusterService/GetHistory",
             "quorate.v1.ClusterService/GetDecisions",
             "quorate.v1.ClusterService/ExplainNode",
+            "quorate.v1.ClusterService/ExplainLoss",
             "quorate.v1.ClusterService/GetSettings",
             "quorate.v1.ClusterService/GetPolicyHistory",
             "quorate.v1.ClusterService/GetVersion",

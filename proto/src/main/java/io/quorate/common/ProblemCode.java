@@ -92,6 +92,15 @@ public enum ProblemCode {
             ProblemSeverity.NO_SUCCESSOR,
             "no standby could be promoted",
             Hint.of("repair a standby or add one; the problems of the nodes show why they cannot be promoted")),
+    NO_REMOTE_STANDBY(
+            ProblemSeverity.NODE,
+            "commits do not reach a standby in another site",
+            Hint.of("start or repair the standbys in the other sites, and check the network between the sites")),
+    SITE_MISSING(
+            ProblemSeverity.ADVICE,
+            "only some of the voters have a site",
+            Hint.of("set the site of each node with the option --site of 'clusterctl member set'")),
+    NOT_CASCADING(ProblemSeverity.NOTE, "the standby streams from the primary instead of its upstream", Hint.NONE),
     EVEN_VOTER_COUNT(
             ProblemSeverity.ADVICE, "the number of voters is even", Hint.of("add a witness, or remove a node")),
     POLICY_PENDING(

@@ -45,6 +45,7 @@ import io.quorate.proto.v1.ClusterHistory;
 import io.quorate.proto.v1.ClusterServiceGrpc;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.DecisionLog;
+import io.quorate.proto.v1.ExplainLossRequest;
 import io.quorate.proto.v1.ExplainNodeRequest;
 import io.quorate.proto.v1.FailoverRequest;
 import io.quorate.proto.v1.GetBackupsReply;
@@ -59,6 +60,7 @@ import io.quorate.proto.v1.InviteMemberReply;
 import io.quorate.proto.v1.InviteMemberRequest;
 import io.quorate.proto.v1.JoinReply;
 import io.quorate.proto.v1.JoinRequest;
+import io.quorate.proto.v1.LossExplanation;
 import io.quorate.proto.v1.MoveMemberReply;
 import io.quorate.proto.v1.MoveMemberRequest;
 import io.quorate.proto.v1.NodeExplanation;
@@ -91,6 +93,7 @@ import io.quorate.proto.v1.UpgradeProgress;
 import io.quorate.proto.v1.UpgradeServerRequest;
 import io.quorate.proto.v1.VersionReply;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -236,6 +239,17 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
                     RequestChecks.requiredNode(request.getNode(), views.now().state());
             return commands.confirm()
                     .thenApply(isConfirmed -> answers.explanation(views.now(), views.answerSource(isConfirmed), node));
+        });
+    }
+
+    @Override
+    public void explainLoss(ExplainLossRequest request, StreamObserver<LossExplanation> reply) {
+        answer(reply, "ExplainLoss", () -> {
+            Set<NodeId> lost = RequestChecks.nodesAndSites(
+                    request.getNamesList(), views.now().state());
+            return commands.confirm()
+                    .thenApply(
+                            isConfirmed -> answers.lossExplanation(views.now(), views.answerSource(isConfirmed), lost));
         });
     }
 

@@ -10,6 +10,7 @@ import io.quorate.agent.rpc.Refusals;
 import io.quorate.agent.rpc.RequestChecks;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Layout;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.DeclareDownReply;
 import io.quorate.proto.v1.DeclareDownRequest;
@@ -53,7 +54,7 @@ record DeclareDownCalls(NodeId self, Supplier<ClusterView> views, OperatorComman
         List<NodeId> agents = view.state().members().keySet().stream()
                 .filter(agent -> agent.equals(self) || (!agent.equals(node) && view.isReachable(agent)))
                 .toList();
-        return requireSilence(agents, node, view.state().members().size()).thenCompose(silent -> {
+        return requireSilence(agents, node, view.state().layout()).thenCompose(silent -> {
             reply.addFindings("neither the agent of " + node + " nor its PostgreSQL server responds to "
                             + Wording.list(agents))
                     .addAllFindings(new DeclareDown(views.get(), node, epoch).outlook());
@@ -64,7 +65,7 @@ record DeclareDownCalls(NodeId self, Supplier<ClusterView> views, OperatorComman
         });
     }
 
-    private CompletableFuture<Void> requireSilence(List<NodeId> agents, NodeId node, int members) {
+    private CompletableFuture<Void> requireSilence(List<NodeId> agents, NodeId node, Layout layout) {
         List<CompletableFuture<List<String>>> answers = agents.stream()
                 .map(agent -> probes.objections(agent, node)
                         .exceptionally(failure -> List.of(unchecked(agent, node, Status.fromThrowable(failure)))))
@@ -80,7 +81,7 @@ record DeclareDownCalls(NodeId self, Supplier<ClusterView> views, OperatorComman
                                 node + " may still be running: " + String.join("; ", objections)
                                         + ". Turn off its host and try again or, if that host works, make sure that its agent runs and use 'clusterctl resume'");
                     }
-                    if (2 * agents.size() <= members) {
+                    if (!layout.hasMajority(agents::contains)) {
                         throw Refusals.refused("only " + Wording.list(agents) + " could check " + node
                                 + ", which is not a majority of the members: start the other agents, and try again");
                     }

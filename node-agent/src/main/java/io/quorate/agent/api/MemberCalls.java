@@ -3,13 +3,16 @@ package io.quorate.agent.api;
 import io.quorate.agent.decision.operator.MemberPreflight;
 import io.quorate.agent.decision.operator.MemberRemoval;
 import io.quorate.agent.decision.operator.OperationConflicts;
+import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.pki.JoinToken;
 import io.quorate.agent.pki.MemberIncarnation;
+import io.quorate.agent.postgres.config.SettingsRules;
 import io.quorate.agent.rpc.ApiIdentity;
 import io.quorate.agent.rpc.ClusterViews;
 import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.rpc.Refusals;
 import io.quorate.agent.rpc.RequestChecks;
+import io.quorate.agent.settings.NodeSettings;
 import io.quorate.agent.transport.CallerGate;
 import io.quorate.common.OperationKind;
 import io.quorate.consensus.codec.CodecException;
@@ -69,6 +72,10 @@ final class MemberCalls {
         }
         Optional<NodeId> leaving = RequestChecks.node("in_place_of", request.getInPlaceOf());
         leaving.ifPresent(node -> requireMayLeave(node, Optional.of(member)));
+        if (member.isData()
+                && leaving.flatMap(state::latestMember).filter(Member::isData).isEmpty()) {
+            requireCapacity(views.now());
+        }
         AddMember command = new AddMember(member, leaving, RequestChecks.requestedBy(request.getRequestedBy()));
         AddMemberReply reply = AddMemberReply.newBuilder()
                 .setMember(MemberCodec.toProto(member))
@@ -287,5 +294,22 @@ final class MemberCalls {
     private void requireMayLeave(NodeId node, Optional<Member> successor) {
         Refusals.require(OperationConflicts.refusals(views.now(), OperationKind.MEMBER_CHANGE, node));
         Refusals.require(new MemberRemoval(views.now(), identity.node(), node, successor).refusals());
+    }
+
+    /** Checks that every server could serve one more standby, which would otherwise take the slot of a synchronous one. */
+    private static void requireCapacity(ClusterView view) {
+        int standbys = view.dataMembersExcept(Optional.empty()).size();
+        if (standbys <= SettingsRules.OWN_SLOTS) {
+            return;
+        }
+        Refusals.require(NodeSettings.refusals(view.state().postgresSettings().settings(), standbys).stream()
+                .map(refusal -> refusal + ": change it with 'clusterctl settings set' first")
+                .toList());
+        if (view.promotableExcept(Optional.empty()).stream()
+                .flatMap(member -> view.fresh(member.id()).stream())
+                .anyMatch(status -> status.remarks().isRestartPending())) {
+            throw Refusals.refused(
+                    "the servers may not have enough WAL senders and replication slots yet: run 'clusterctl restart --pending' first");
+        }
     }
 }

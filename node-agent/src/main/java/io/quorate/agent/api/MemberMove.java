@@ -47,7 +47,7 @@ record MemberMove(NodeId self, ClusterView view, OperatorCommands commands, Move
             }
             throw Refusals.refused(node + " already has the addresses " + String.join(", ", before.addresses()));
         }
-        if (view.state().members().size() < 3) {
+        if (!view.state().layout().hasMajority(voter -> !voter.equals(node))) {
             throw Refusals.refused("the cluster has no majority while " + node
                     + " is stopped: stop all nodes, and use 'quorate-agent recover-quorum --move' instead");
         }

@@ -15,6 +15,7 @@ import io.quorate.consensus.command.ChangePolicy;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.PolicyVersion;
+import io.quorate.consensus.model.SitePolicy;
 import io.quorate.proto.v1.ChangePolicyReply;
 import io.quorate.proto.v1.ChangePolicyRequest;
 import io.quorate.proto.v1.Parameter;
@@ -46,6 +47,9 @@ final class PolicyCalls {
         if (settings.equals(before.settings())) {
             return commands.requireConfirmed()
                     .thenApply(unused -> reply.setVersion(reply.getBefore()).build());
+        }
+        if (!settings.sites().equals(SitePolicy.DEFAULT)) {
+            commands.requireFormat(ClusterCommand.SITES_FORMAT);
         }
         Refusals.require(OperationConflicts.refusals(view, OperationKind.POLICY_CHANGE));
         PolicyChange change = new PolicyChange(view, settings, request.getLetWritesWait());

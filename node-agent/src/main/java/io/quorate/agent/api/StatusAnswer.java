@@ -1,10 +1,13 @@
 package io.quorate.agent.api;
 
+import io.quorate.agent.decision.Wording;
 import io.quorate.agent.decision.operator.AnswerSource;
 import io.quorate.agent.decision.operator.ClusterOperations;
 import io.quorate.agent.decision.operator.Finding;
+import io.quorate.agent.decision.operator.Loss;
 import io.quorate.agent.decision.operator.NextPrimary;
 import io.quorate.agent.decision.operator.ProblemFinder;
+import io.quorate.agent.decision.operator.SiteProblems;
 import io.quorate.agent.decision.operator.SlotProtection;
 import io.quorate.agent.events.LostWalEvents;
 import io.quorate.agent.observation.ClusterView;
@@ -33,6 +36,8 @@ import io.quorate.proto.v1.ClusterHistory;
 import io.quorate.proto.v1.ClusterSlot;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.DecisionLog;
+import io.quorate.proto.v1.LossExplanation;
+import io.quorate.proto.v1.LossPrediction;
 import io.quorate.proto.v1.MemberStatus;
 import io.quorate.proto.v1.MissingSlotCopy;
 import io.quorate.proto.v1.NodeExplanation;
@@ -41,6 +46,7 @@ import io.quorate.proto.v1.PolicyHistory;
 import io.quorate.proto.v1.Problem;
 import io.quorate.proto.v1.SettingsHistory;
 import io.quorate.proto.v1.StatusSource;
+import java.util.Set;
 
 /**
  * Builds the responses to status, history, event and settings requests from a view of the cluster. This class has no
@@ -61,6 +67,7 @@ public final class StatusAnswer {
     public ClusterStatus status(ClusterView view, AnswerSource answerSource) {
         ClusterStatus.Builder status = statusWithoutProblems(view, answerSource);
         ProblemFinder.find(view, answerSource).forEach(finding -> status.addProblems(problem(finding)));
+        Loss.ofEach(view).forEach(loss -> status.addLosses(prediction(loss)));
         return status.build();
     }
 
@@ -163,6 +170,23 @@ public final class StatusAnswer {
                 .build();
     }
 
+    LossExplanation lossExplanation(ClusterView view, AnswerSource answerSource, Set<NodeId> lost) {
+        LossExplanation.Builder answer = LossExplanation.newBuilder().setSource(source(answerSource));
+        Loss.of(view, "", lost).map(StatusAnswer::prediction).ifPresent(answer::setPrediction);
+        return answer.build();
+    }
+
+    private static LossPrediction prediction(Loss loss) {
+        return LossPrediction.newBuilder()
+                .setSite(loss.site())
+                .addAllNodes(loss.nodes().stream().map(NodeId::name).toList())
+                .setOutcome(Wording.word(loss.outcome()))
+                .setAutomatic(loss.outcome().isAutomatic())
+                .setMayLoseWrites(loss.mayLoseWrites())
+                .setDetail(loss.detail())
+                .build();
+    }
+
     private String name(ClusterState state) {
         return state.isBootstrapped() ? state.cluster() : configuredCluster;
     }
@@ -184,6 +208,7 @@ public final class StatusAnswer {
         MemberStatus.Builder message = MemberStatus.newBuilder()
                 .setMember(MemberCodec.toProto(member))
                 .setReachable(view.isReachable(member.id()))
+                .setLeftAsynchronous(SiteProblems.isLeftAsynchronous(view, member))
                 .setInMaintenance(isInMaintenance(view, member.id()));
         view.seen(member.id())
                 .ifPresent(seen ->

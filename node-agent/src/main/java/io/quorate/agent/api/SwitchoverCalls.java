@@ -9,6 +9,7 @@ import io.quorate.agent.decision.operator.OperatorRule;
 import io.quorate.agent.decision.operator.Preflight;
 import io.quorate.agent.decision.operator.SlotProtection;
 import io.quorate.agent.decision.operator.SwitchoverPostconditions;
+import io.quorate.agent.decision.operator.SwitchoverPreflight;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.os.DaemonThreads;
 import io.quorate.agent.rpc.ClusterViews;
@@ -24,6 +25,7 @@ import io.quorate.consensus.model.Switchover;
 import io.quorate.proto.v1.SwitchoverProgress;
 import io.quorate.proto.v1.SwitchoverRequest;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -55,7 +57,15 @@ final class SwitchoverCalls implements AutoCloseable {
                 + (request.getAcceptSlotLoss() ? SlotProtection.ACCEPTS_LOSS : "");
         answer(OperatorRule.SWITCHOVER, Switchover.Kind.SWITCHOVER, request.getDryRun(), requester, reply, view -> {
             Optional<NodeId> target = RequestChecks.target(request.getTo(), view.state());
-            return OperationConflicts.checkSwitchover(view, target);
+            String site = request.getToSite();
+            Set<String> sites = view.state().layout().sites().keySet();
+            if (!site.isEmpty() && (target.isPresent() || !sites.contains(site))) {
+                throw Refusals.invalid("invalid value \"" + site + "\" for --to-site: expected one of the sites "
+                        + sites + ", without --to");
+            }
+            return site.isEmpty()
+                    ? OperationConflicts.checkSwitchover(view, target)
+                    : SwitchoverPreflight.checkSite(view, site);
         });
     }
 

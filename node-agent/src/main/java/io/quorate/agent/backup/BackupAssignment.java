@@ -48,7 +48,7 @@ record BackupAssignment(NodeId self, ClusterState state, Map<NodeId, SeenStatus>
      */
     boolean shouldVerifyBackups() {
         List<NodeId> others = state.members().values().stream()
-                .filter(Member::isData)
+                .filter(Member::isPromotable)
                 .map(Member::id)
                 .filter(node -> !primary().equals(Optional.of(node)))
                 .sorted()

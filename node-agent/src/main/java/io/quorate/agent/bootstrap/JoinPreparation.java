@@ -198,6 +198,7 @@ public final class JoinPreparation {
     private void requireSame(Member recorded) throws JoinRefusal {
         Member configured = config.self();
         if (recorded.kind() != configured.kind()
+                || recorded.isVoter() != configured.isVoter()
                 || !recorded.raftAddress().equals(configured.raftAddress())
                 || !recorded.apiAddress().equals(configured.apiAddress())
                 || !recorded.postgresAddress().equals(configured.postgresAddress())) {
@@ -207,7 +208,7 @@ public final class JoinPreparation {
     }
 
     private static String addresses(Member member) {
-        return member.kind() + " with raft " + member.raftAddress() + ", api " + member.apiAddress()
-                + (member.isData() ? ", postgres " + member.postgresAddress() : "");
+        return member.kind() + (member.isVoter() ? "" : " (voter: false)") + " with raft " + member.raftAddress()
+                + ", api " + member.apiAddress() + (member.isData() ? ", postgres " + member.postgresAddress() : "");
     }
 }

@@ -45,9 +45,16 @@ final class ImportMembers {
                     file.orElse(imported.get(0)).postgres().port());
             members.add(Member.Change.of(member.id())
                     .withMayAcknowledge(file.map(Imported.Node::mayAcknowledge).orElse(true))
+                    .withUpstream(file.flatMap(Imported.Node::upstream)
+                            .map(NodeId::name)
+                            .orElse(""))
                     .appliedTo(member));
         }
-        return members;
+        // Patroni also ignores a replicatefrom that names no member.
+        return members.stream()
+                .map(member -> member.withPlacement(member.placement()
+                        .withUpstream(member.placement().upstream().filter(hosts::containsKey))))
+                .toList();
     }
 
     static String hostOf(Member member) {

@@ -51,6 +51,12 @@ final class ImportText {
             if (!member.mayAcknowledge()) {
                 parts.add("never a synchronous standby");
             }
+            file.get()
+                    .upstream()
+                    .ifPresent(upstream -> parts.add(
+                            member.placement().upstream().isPresent()
+                                    ? "streams from " + upstream
+                                    : "streams from the primary, because " + upstream + " is not a member"));
             if (!file.get().isLoadBalanced()) {
                 parts.add("not load balanced");
             }

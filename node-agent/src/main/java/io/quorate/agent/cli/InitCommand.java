@@ -16,6 +16,7 @@ import io.quorate.agent.pki.MemberIncarnation;
 import io.quorate.common.ShellAddress;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Placement;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -85,6 +86,13 @@ final class InitCommand implements Callable<Integer> {
     private Set<String> witnesses = new HashSet<>();
 
     @Option(
+            names = "--site",
+            split = ",",
+            paramLabel = "NODE=SITE",
+            description = "Data center of each node. Commits then wait for a standby in another site.")
+    private Map<String, String> sites = new TreeMap<>();
+
+    @Option(
             names = "--adopt",
             description =
                     "Create the cluster from the existing data directory given by --data. Run 'adopt-check' to see what would change.")
@@ -121,6 +129,15 @@ final class InitCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         List<Member> members = nodes.stream().map(this::member).toList();
+        List<String> names = members.stream().map(member -> member.id().name()).toList();
+        for (String node : sites.keySet()) {
+            if (!names.contains(node)) {
+                throw new ParameterException(
+                        spec.commandLine(),
+                        "invalid value \"" + node + "\" for the node in --site: expected one of "
+                                + String.join(", ", names));
+            }
+        }
         if (!NodeId.isValid(cluster)) {
             throw new ParameterException(
                     spec.commandLine(), "invalid value \"" + cluster + "\" for CLUSTER: expected " + NodeId.RULE);
@@ -166,6 +183,7 @@ final class InitCommand implements Callable<Integer> {
         List<Member> members =
                 hasPorts ? named : named.stream().map(plan::withConfiguredPorts).toList();
         plan.requireMembers(members);
+        plan.requireSites(sites);
         objects.requireEffectIn(plan.config());
         Stream.of(plan.warnings(), plan.machineWarnings(), http.warnings(plan.config()))
                 .flatMap(List::stream)
@@ -254,7 +272,13 @@ final class InitCommand implements Callable<Integer> {
         NamedHost named = NamedHost.parse(spec.commandLine(), text);
         try {
             return named.member(
-                    witnesses.contains(named.node().name()), Member.DEFAULT_PRIORITY, raftPort, apiPort, postgresPort);
+                            witnesses.contains(named.node().name()),
+                            Member.DEFAULT_PRIORITY,
+                            raftPort,
+                            apiPort,
+                            postgresPort)
+                    .withPlacement(Placement.DEFAULT.withSite(
+                            sites.getOrDefault(named.node().name(), "")));
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), "'" + text + "': " + e.getMessage(), e);
         }

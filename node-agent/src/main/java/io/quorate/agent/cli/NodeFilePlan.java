@@ -93,6 +93,18 @@ final class NodeFilePlan {
                 .orElse(member);
     }
 
+    /** Refuses the sites from the command line if an existing file, which is never changed, has others. */
+    void requireSites(Map<String, String> sites) throws NewSecrets.RefusedException {
+        for (Member member : config().members()) {
+            String site = sites.get(member.id().name());
+            if (site != null && !site.equals(member.placement().site())) {
+                throw new NewSecrets.RefusedException(
+                        "configuration file \"" + file + "\" already exists, and its peer " + member.id()
+                                + " does not have 'site: " + site + "'. Nothing was changed");
+            }
+        }
+    }
+
     private static boolean isSame(Member one, Member other) {
         return one.id().equals(other.id())
                 && one.raftAddress().equals(other.raftAddress())

@@ -30,7 +30,7 @@ final class AwaitedPromises {
 
     static List<NodeId> of(CoordinatorView view) {
         Candidacy candidacy = Candidacy.of(view.cluster());
-        return view.cluster().dataMembersExcept(Optional.empty()).stream()
+        return view.cluster().promotableExcept(Optional.empty()).stream()
                 .map(Member::id)
                 .filter(node -> !view.state().isInMaintenance(node))
                 .filter(node -> candidacy.promise(node).isEmpty())

@@ -29,10 +29,12 @@ public final class BlockedClients {
     private static boolean mayHaveOtherPrimary(NodeView view) {
         List<NodeRole> others = view.others().values().stream()
                 .filter(SeenStatus::isFresh)
+                .filter(seen ->
+                        view.state().layout().placementOf(seen.status().node()).isVoter())
                 .map(seen -> seen.status().role())
                 .toList();
         boolean isKnown = FactEvaluation.isPrimaryRecorded(view) || others.contains(NodeRole.PRIMARY);
         return (isKnown && view.suspicionOfOtherHolder().isEmpty())
-                || others.size() < view.state().members().size() / 2;
+                || others.size() < view.state().layout().voters().size() / 2;
     }
 }

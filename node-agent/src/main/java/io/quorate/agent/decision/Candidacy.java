@@ -7,6 +7,7 @@ import io.quorate.agent.observation.SlotReport;
 import io.quorate.common.Hint;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Layout;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Promotion;
@@ -32,7 +33,7 @@ import java.util.stream.Collectors;
  *
  * @param state the cluster state without a lease
  * @param candidates the promises of the nodes that can be elected, best first: ordered by most advanced WAL, then by having been primary when the cluster was stopped, then by
- *     the number of usable copies of replication slots, then by having replayed that WAL, then by priority, then by name
+ *     the number of usable copies of replication slots, then by having replayed that WAL, then by site, then by priority, then by name
  * @param promises all promises, including those of nodes that are not candidates
  * @param obstacles at least one reason for every data member that is not a candidate
  * @param affectedByLostWal the nodes that report a {@link LostWal#obstacle}; a candidate need not have their WAL
@@ -85,7 +86,7 @@ public record Candidacy(
         List<Promise> candidates = new ArrayList<>();
         List<Promise> promises = new ArrayList<>();
         Map<NodeId, List<Obstacle>> refusals = new TreeMap<>();
-        for (Member member : vacant.dataMembersExcept(Optional.empty())) {
+        for (Member member : vacant.promotableExcept(Optional.empty())) {
             List<Obstacle> obstacles = new ArrayList<>(Eligibility.obstacles(vacant, member));
             if (!vacant.state().isInMaintenance(member.id())) {
                 Optional<Promise> promise = vacant.fresh(member.id()).flatMap(source::promise);
@@ -128,8 +129,22 @@ public record Candidacy(
                 .thenComparing(candidate -> !stopped.equals(Optional.of(candidate.node())))
                 .thenComparingInt(candidate -> -usableSlots(vacant, candidate.node()))
                 .thenComparing(candidate -> hasMuchToReplay(vacant, candidate.node()))
+                .thenComparingInt(candidate -> siteRank(state, candidate.node()))
                 .thenComparing(byPriority.reversed())
                 .thenComparing(Promise::node);
+    }
+
+    /** Returns 0 for a node in the preferred site, 1 for a node in the site of the last primary, and 2 otherwise. */
+    public static int siteRank(ClusterState state, NodeId node) {
+        Layout layout = state.layout();
+        if (layout.isInSite(node, state.settings().sites().preferredSite())) {
+            return 0;
+        }
+        return state.sync()
+                        .filter(last -> layout.isInSite(node, layout.siteOf(last.holder())))
+                        .isPresent()
+                ? 1
+                : 2;
     }
 
     /** Returns how many replication slots of the last primary would survive on the node. */

@@ -7,14 +7,18 @@ import io.quorate.agent.observation.CoordinatorView;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.consensus.command.ClusterCommand.EndSwitchover;
 import io.quorate.consensus.command.ClusterCommand.ExpireLease;
+import io.quorate.consensus.model.Layout;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.LeaseArithmetic;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.MemberKind;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.SyncReplication;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * The coordinator's rule table for the cluster. The first rule that returns an action wins. Every proposed command
@@ -97,7 +101,7 @@ public final class ClusterRules {
                     SuspicionRules::reportIfDisabled),
             new ClusterRule(
                     "C10",
-                    "the coordinator runs on the node of a primary that accepts clients, and the others are a majority: hand Raft leadership to another voter",
+                    "the coordinator runs on the node or in the site of a primary that accepts clients, and the others are a majority: hand Raft leadership to another voter",
                     ClusterRules::moveLeadership),
             new ClusterRule("C99", "no action is needed", view -> Optional.of(new Wait("no action is needed"))));
 
@@ -147,32 +151,43 @@ public final class ClusterRules {
     }
 
     /**
-     * Moves Raft leadership away from the primary's node once it accepts clients. It waits until then because no
+     * Moves Raft leadership away from the primary's node and site once it accepts clients. It waits until then because no
      * command is applied during a transfer, and a new primary needs its renewals and records applied before it can
      * accept clients.
      */
     private static Optional<ClusterAction> moveLeadership(CoordinatorView view) {
-        boolean isOnPrimary = view.state()
-                .established()
-                .filter(record -> record.holder().equals(view.self()))
-                .isPresent();
+        Optional<NodeId> primary = view.state().established().map(SyncReplication::holder);
         boolean isSettled = view.leadingFor().compareTo(SETTLED) > 0
                 && view.sinceTransfer().compareTo(BETWEEN_TRANSFERS) > 0
                 && view.state().switchover().isEmpty();
-        boolean rejectsClients = view.cluster()
-                .fresh(view.self())
+        boolean rejectsClients = primary.flatMap(view.cluster()::fresh)
                 .flatMap(NodeStatus::admitsClients)
                 .equals(Optional.of(false));
-        if (!isOnPrimary || !isSettled || rejectsClients) {
+        if (primary.isEmpty() || !isSettled || rejectsClients) {
+            return Optional.empty();
+        }
+        Layout layout = view.state().layout();
+        // A transfer restarts the wait for a lost primary's lease, so only a primary that reports makes its neighbour
+        // leave.
+        return leave(
+                        view,
+                        node -> view.cluster().primary().isPresent()
+                                && layout.isInSite(node, layout.siteOf(primary.get())))
+                .or(() -> leave(view, primary.get()::equals));
+    }
+
+    /** Transfers Raft leadership if this node is among those that would fail together with the primary. */
+    private static Optional<ClusterAction> leave(CoordinatorView view, Predicate<NodeId> failsWithPrimary) {
+        if (!failsWithPrimary.test(view.self())) {
             return Optional.empty();
         }
         List<Member> others = view.state().members().values().stream()
-                .filter(member -> !member.id().equals(view.self()))
+                .filter(member -> member.isVoter() && !failsWithPrimary.test(member.id()))
                 .filter(member -> view.cluster().isReachable(member.id()))
                 .toList();
         // The transfer avoids a Raft election when this node fails. If the other voters could not form a majority, it
         // would only put the lease at risk.
-        if (2 * others.size() <= view.state().members().size()) {
+        if (2 * others.size() <= view.state().layout().voters().size()) {
             return Optional.empty();
         }
         return others.stream()

@@ -14,6 +14,7 @@ import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalHistory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -55,6 +56,10 @@ public final class Eligibility {
         if (!member.isData()) {
             return List.of(witness(node));
         }
+        if (!member.isVoter()) {
+            return List.of(Obstacle.blocking(
+                    "is a non-voting replica", node + " is a non-voting replica and is never promoted"));
+        }
         if (view.state().isInMaintenance(node)) {
             return List.of(maintenance(node));
         }
@@ -71,7 +76,26 @@ public final class Eligibility {
                 .ifPresent(late -> found.add(Obstacle.waivable(
                         "has delayed WAL replay", node + " " + LegacyText.replayDelay(late) + ": it is never chosen")));
         status.ifPresent(reported -> found.addAll(statusObstacles(view, reported)));
+        replicaAhead(view, node).ifPresent(found::add);
         return List.copyOf(found);
+    }
+
+    /** After a quorum recovery, a read replica can have the last copy of acknowledged writes, which an election would rewind. */
+    private static Optional<Obstacle> replicaAhead(ClusterView view, NodeId node) {
+        if (!view.state().hasJustBeenRecovered()) {
+            return Optional.empty();
+        }
+        WalHistory history = view.state().walHistory();
+        return view.state().members().values().stream()
+                .filter(replica -> !replica.isVoter())
+                .filter(replica -> view.positionOf(replica.id())
+                        .flatMap(theirs -> view.positionOf(node).filter(own -> history.compare(own, theirs) >= 0))
+                        .isEmpty())
+                .findFirst()
+                .map(replica -> "may have less WAL than the non-voting replica " + replica.id()
+                        + ": run 'clusterctl failover --to " + node
+                        + "' to accept the loss, or repeat the quorum recovery with all voting data nodes as lost")
+                .map(what -> Obstacle.waivable(what, node + " " + what));
     }
 
     /**

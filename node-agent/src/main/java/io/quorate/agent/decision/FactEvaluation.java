@@ -173,7 +173,7 @@ final class FactEvaluation {
                 .map(Promise::node)
                 .filter(next -> isBetterThanARestart(candidacy, next))
                 .flatMap(cluster::fresh)
-                .filter(status -> hasStreamed(status, view.self()))
+                .filter(status -> hasStreamed(cluster, status, view.self()))
                 .map(NodeStatus::node);
     }
 
@@ -187,7 +187,7 @@ final class FactEvaluation {
                 .map(Promise::node)
                 .filter(node -> !node.equals(successor))
                 .flatMap(node -> cluster.fresh(node).stream())
-                .anyMatch(status -> hasStreamed(status, view.self()) && !status.leavesSync());
+                .anyMatch(status -> hasStreamed(cluster, status, view.self()) && !status.leavesSync());
     }
 
     /**
@@ -204,9 +204,14 @@ final class FactEvaluation {
                 || Promises.coverAllAcknowledgedWrites(candidacy.state(), candidacy.promises());
     }
 
-    private static boolean hasStreamed(NodeStatus status, NodeId from) {
+    private static boolean hasStreamed(ClusterView cluster, NodeStatus status, NodeId from) {
         boolean isConnecting = status.state() == NodeState.STREAMING || status.state() == NodeState.CATCHING_UP;
-        return isConnecting && status.upstream().equals(Optional.of(from));
+        return isConnecting
+                && (status.upstream().equals(Optional.of(from))
+                        || cluster.cascadesFrom(status.node())
+                                .flatMap(cluster::fresh)
+                                .filter(upstream -> hasStreamed(cluster, upstream, from))
+                                .isPresent());
     }
 
     static boolean isBeingDetached(NodeView view) {

@@ -42,7 +42,7 @@ public final class FirstPrimary {
             return Optional.of(new Wait(severalHaveData(nodesWithData)));
         }
         return nodesWithData.isEmpty()
-                ? chooseByPriority(view, view.dataMembersExcept(Optional.empty()))
+                ? chooseByPriority(view, view.promotableExcept(Optional.empty()))
                 : grant(view, nodesWithData.get(0).node(), LegacyText.ADOPTION_REASON);
     }
 
@@ -58,14 +58,14 @@ public final class FirstPrimary {
     }
 
     private static List<NodeId> unreported(ClusterView view) {
-        return view.dataMembersExcept(Optional.empty()).stream()
+        return view.promotableExcept(Optional.empty()).stream()
                 .map(Member::id)
                 .filter(node -> !view.isReachable(node))
                 .toList();
     }
 
     private static List<NodeStatus> nodesWithData(ClusterView view) {
-        return view.dataMembersExcept(Optional.empty()).stream()
+        return view.promotableExcept(Optional.empty()).stream()
                 .flatMap(member -> view.fresh(member.id()).stream())
                 .filter(status -> status.dataDirectory() == DataDirectory.PRESENT)
                 .toList();

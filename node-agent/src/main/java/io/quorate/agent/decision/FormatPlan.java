@@ -4,6 +4,7 @@ import io.quorate.agent.observation.LogFormats;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,8 +22,17 @@ import java.util.function.ToIntFunction;
 public record FormatPlan(int storable, int usable) {
 
     public static FormatPlan of(ClusterState state, Map<NodeId, SeenStatus> statuses) {
+        // A read replica does not hear from the other replicas, so it must not wait for them before it stores the
+        // format.
+        List<NodeId> heard = state.members().keySet().stream()
+                .filter(node -> state.layout().placementOf(node).isVoter()
+                        || Optional.ofNullable(statuses.get(node))
+                                .filter(SeenStatus::isFresh)
+                                .isPresent())
+                .toList();
         return new FormatPlan(
-                commonVersion(state, statuses, LogFormats::known), commonVersion(state, statuses, LogFormats::stored));
+                commonVersion(state, heard, statuses, LogFormats::known),
+                commonVersion(state, state.members().keySet(), statuses, LogFormats::stored));
     }
 
     /**
@@ -30,9 +40,12 @@ public record FormatPlan(int storable, int usable) {
      * version.
      */
     private static int commonVersion(
-            ClusterState state, Map<NodeId, SeenStatus> statuses, ToIntFunction<LogFormats> format) {
+            ClusterState state,
+            Collection<NodeId> members,
+            Map<NodeId, SeenStatus> statuses,
+            ToIntFunction<LogFormats> format) {
         int minimum = ClusterState.FORMAT_VERSION;
-        for (NodeId member : state.members().keySet()) {
+        for (NodeId member : members) {
             SeenStatus seen = statuses.get(member);
             if (seen == null || !seen.isFresh()) {
                 return state.formatVersion();

@@ -265,8 +265,10 @@ public record NodeFacts(
     /** The upstream server of a standby's WAL receiver. */
     public enum Receiver {
         CUT,
-        /** The WAL receiver is configured for the current primary, whether or not it is connected. */
+        /** The WAL receiver is configured for the current primary or a usable upstream, whether or not it is connected. */
         AT_PRIMARY,
+        /** The WAL receiver follows the current epoch, but must move between the primary and its upstream. */
+        MUST_MOVE,
         /** The WAL receiver is configured for a node other than the current primary. */
         ELSEWHERE
     }

@@ -13,6 +13,8 @@ import io.quorate.agent.observation.GuardView;
 import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.observation.ServerRequest;
+import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Promotion;
 import java.time.Duration;
 import java.util.Optional;
@@ -68,7 +70,9 @@ public final class NodeFactsReader {
                 identity(view),
                 receiver(view, primary),
                 LineageEvaluation.read(view),
-                view.memory().request(),
+                SpareStandbys.holdBackRestart(view)
+                        ? ServerRequest.NONE
+                        : view.memory().request(),
                 Fact.read(view, sync));
     }
 
@@ -213,9 +217,17 @@ public final class NodeFactsReader {
         }
         // The epoch must match too. With the application name of an older epoch, the standby would stream but never
         // count as synchronous.
-        boolean isAtPrimary = view.server().receiver().upstream().equals(primary.map(Promotion::holder))
+        Optional<NodeId> current = view.server().receiver().upstream();
+        Optional<NodeId> holder = primary.map(Promotion::holder);
+        boolean followsEpoch = current.isPresent()
+                && (current.equals(holder)
+                        || current.equals(
+                                view.state().layout().placementOf(view.self()).upstream()))
                 && primary.map(Promotion::epoch)
                         .equals(Optional.of(view.server().epoch()));
-        return isAtPrimary ? Receiver.AT_PRIMARY : Receiver.ELSEWHERE;
+        if (!followsEpoch) {
+            return Receiver.ELSEWHERE;
+        }
+        return current.equals(Cascade.receiverTarget(view).or(() -> holder)) ? Receiver.AT_PRIMARY : Receiver.MUST_MOVE;
     }
 }

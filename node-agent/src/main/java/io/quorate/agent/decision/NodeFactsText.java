@@ -95,6 +95,7 @@ public final class NodeFactsText {
                 switch (facts.receiver()) {
                     case CUT -> "the WAL receiver is stopped";
                     case AT_PRIMARY -> "the WAL receiver is configured to stream from the primary";
+                    case MUST_MOVE -> "the WAL receiver must move between the primary and the configured upstream";
                     case ELSEWHERE -> "the WAL receiver is configured to stream from a node that is not the primary";
                 };
         };

@@ -166,6 +166,13 @@ final class StandbyRules {
                             && (facts.receiver() == Receiver.CUT || !facts.is(Fact.ADMITS_CLIENTS)),
                     NodeAction.FOLLOW),
             new NodeRule(
+                    "N84",
+                    "the configured upstream of this standby has become usable or unusable: stream from it, or from the primary again",
+                    facts -> facts.receiver() == Receiver.MUST_MOVE
+                            && facts.lineage() == Lineage.IN_LINE
+                            && facts.is(Fact.PRIMARY_UP),
+                    NodeAction.FOLLOW),
+            new NodeRule(
                     "N57",
                     "this standby is not streaming for an unknown reason: query the primary, and keep following it",
                     facts -> facts.is(Fact.QUESTION_DUE),

@@ -1,6 +1,7 @@
 package io.quorate.agent.health;
 
 import io.quorate.agent.decision.operator.DiskSwitchover;
+import io.quorate.agent.decision.operator.Failback;
 import io.quorate.agent.events.Journal;
 import io.quorate.agent.events.Note;
 import io.quorate.agent.observation.ClusterView;
@@ -26,8 +27,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Polls the {@link ServerHealth}, logs each condition when it begins and ends, and requests a switchover when only the
- * primary is out of disk space. This is the same switchover that an operator can request, with the same preconditions
- * in the Raft log.
+ * primary is out of disk space or a failback is due. This is the same switchover that an operator can request, with the
+ * same preconditions in the Raft log.
  */
 public final class HealthMonitor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HealthMonitor.class);
@@ -40,6 +41,7 @@ public final class HealthMonitor implements AutoCloseable {
     private static final Duration BEFORE_SWITCHOVER = Duration.ofSeconds(5);
 
     private static final Duration BETWEEN_SWITCHOVERS = Duration.ofMinutes(1);
+    private static final Duration BETWEEN_FAILBACKS = Duration.ofHours(1);
     private static final Duration PROPOSAL = Duration.ofSeconds(5);
 
     private final NodeId self;
@@ -49,7 +51,10 @@ public final class HealthMonitor implements AutoCloseable {
     private final PeriodicTask task = PeriodicTask.of("health-monitor", this::tick, HealthMonitor::logFailure);
     private final Optional<ServerHealth> server;
     private Set<HealthCondition> logged = Set.of();
-    private long earliestSwitchover = System.nanoTime();
+    private final AutomaticSwitchover fullDisk = new AutomaticSwitchover(
+            EventCode.DISK_SWITCHOVER, Failback.FOR_FULL_DISK, "the primary is out of disk space", BETWEEN_SWITCHOVERS);
+    private final AutomaticSwitchover failback = new AutomaticSwitchover(
+            EventCode.FAILBACK, Failback.FOR_FAILBACK, "the preferred site is ready again", BETWEEN_FAILBACKS);
 
     /**
      * Creates the monitor without starting it.
@@ -84,7 +89,11 @@ public final class HealthMonitor implements AutoCloseable {
         server.ifPresent(health -> health.poll(state.isBootstrapped() && !state.isInMaintenance(self)));
         ClusterView view = views.get();
         view.fresh(self).flatMap(status -> status.remarks().health()).ifPresent(report -> logChanges(report.issues()));
-        switchOverIfDue(view);
+        fullDisk.requestIfDue(view.state(), DiskSwitchover.target(view, self), BEFORE_SWITCHOVER);
+        failback.requestIfDue(
+                view.state(),
+                Failback.target(view, self),
+                view.state().settings().sites().failbackAfter());
     }
 
     private static void logFailure(Exception e) {
@@ -105,29 +114,48 @@ public final class HealthMonitor implements AutoCloseable {
         logged = present;
     }
 
-    private void switchOverIfDue(ClusterView view) {
-        long now = System.nanoTime();
-        Optional<NodeId> target = DiskSwitchover.target(view, self);
-        if (target.isEmpty()) {
-            earliestSwitchover = now + Math.max(earliestSwitchover - now, BEFORE_SWITCHOVER.toNanos());
-            return;
+    /** A reason for which the primary requests a switchover by itself. */
+    private final class AutomaticSwitchover {
+        private final EventCode event;
+        private final String label;
+        private final String reason;
+        private final Duration interval;
+        private long possibleSince = System.nanoTime();
+        private long earliest = possibleSince;
+
+        AutomaticSwitchover(EventCode event, String label, String reason, Duration interval) {
+            this.event = event;
+            this.label = label;
+            this.reason = reason;
+            this.interval = interval;
         }
-        if (now - earliestSwitchover < 0) {
-            return;
-        }
-        ClusterState state = view.state();
-        BeginSwitchover command = new BeginSwitchover(
-                state.lastSwitchoverId() + 1,
-                Switchover.Kind.SWITCHOVER,
-                Optional.of(self),
-                target.get(),
-                self + " (out of disk space)");
-        ProposalOutcome outcome = proposals.propose(command, PROPOSAL).join();
-        earliestSwitchover = now + (outcome.isApplied() ? BETWEEN_SWITCHOVERS : BEFORE_SWITCHOVER).toNanos();
-        String what = "requested a switchover to " + target.get() + ", because the primary is out of disk space";
-        LOG.atWarn().addKeyValue("node", self).addKeyValue("outcome", outcome).log(what);
-        if (outcome.isApplied()) {
-            journal.note(Note.of(state.lastEpoch(), EventCode.DISK_SWITCHOVER, what));
+
+        /** Requests the switchover once there has been a target for the whole delay, and at most once in each interval. */
+        void requestIfDue(ClusterState state, Optional<NodeId> target, Duration delay) {
+            long now = System.nanoTime();
+            if (target.isEmpty()) {
+                possibleSince = now;
+                return;
+            }
+            if (now - possibleSince < delay.toNanos() || now - earliest < 0) {
+                return;
+            }
+            BeginSwitchover command = new BeginSwitchover(
+                    state.lastSwitchoverId() + 1,
+                    Switchover.Kind.SWITCHOVER,
+                    Optional.of(self),
+                    target.get(),
+                    self + label);
+            ProposalOutcome outcome = proposals.propose(command, PROPOSAL).join();
+            earliest = now + (outcome.isApplied() ? interval : BEFORE_SWITCHOVER).toNanos();
+            String what = "requested a switchover to " + target.get() + ", because " + reason;
+            LOG.atWarn()
+                    .addKeyValue("node", self)
+                    .addKeyValue("outcome", outcome)
+                    .log(what);
+            if (outcome.isApplied()) {
+                journal.note(Note.of(state.lastEpoch(), event, what));
+            }
         }
     }
 

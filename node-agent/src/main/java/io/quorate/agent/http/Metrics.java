@@ -4,7 +4,9 @@ import io.prometheus.metrics.model.snapshots.Labels;
 import io.quorate.agent.api.ActiveProblem;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.decision.operator.AnswerSource;
+import io.quorate.agent.decision.operator.Loss;
 import io.quorate.agent.decision.operator.SlotProtection;
+import io.quorate.agent.decision.sync.SiteSelection;
 import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.ClusterView;
@@ -20,9 +22,11 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.SyncReplication;
 import io.quorate.consensus.model.Timeline;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -90,23 +94,30 @@ final class Metrics {
     private void durability() {
         ClusterState state = snapshot.state();
         int configured = state.settings().acknowledgements();
-        int standbys =
-                (int) state.members().values().stream().filter(Member::isData).count() - 1;
+        int standbys = (int) state.members().values().stream()
+                        .filter(Member::isPromotable)
+                        .count()
+                - 1;
         int wanted = state.settings().durability() == Durability.ASYNC ? 0 : Math.min(configured, standbys);
-        long streaming = state.members().keySet().stream()
+        List<NodeId> streaming = state.members().values().stream()
+                .filter(Member::mayAcknowledge)
+                .map(Member::id)
                 .flatMap(member -> snapshot.statusOf(member).stream())
                 .filter(status -> status.state() == NodeState.STREAMING)
-                .count();
+                .map(NodeStatus::node)
+                .toList();
         add(
                 "quorate_writes_wait",
                 "1 on a primary whose writes block because durability is strict and too few standbys are streaming.",
-                snapshot.isPrimary() && state.settings().durability() == Durability.STRICT && streaming < configured);
+                snapshot.isPrimary()
+                        && new SiteSelection(state, snapshot.node())
+                                        .select(streaming)
+                                        .size()
+                                < state.settings().requiredStandbys());
         add(
                 "quorate_acknowledgements_missing",
                 "Number of standby acknowledgements per commit that are configured but not in effect. Absent until the epoch is established.",
-                state.established()
-                        .map(sync -> sync.isAlone() ? 0 : sync.members().size() - sync.promises() + 1)
-                        .map(inEffect -> Math.max(0, wanted - inEffect)));
+                state.established().map(SyncReplication::copies).map(inEffect -> Math.max(0, wanted - inEffect)));
     }
 
     private void lease() {
@@ -173,19 +184,30 @@ final class Metrics {
                         .toList(),
                 "quorate_slot_at_risk",
                 "1 on the primary for each logical or permanent replication slot that is lost, or that a failover could lose.");
+        gauges.addFlags(
+                (snapshot.isPrimary() ? Loss.ofEach(view) : List.<Loss>of())
+                        .stream()
+                                .map(loss -> labels.merge(Labels.of(
+                                        "lost",
+                                        loss.subject(),
+                                        "outcome",
+                                        Wording.word(loss.outcome()),
+                                        "may_lose_writes",
+                                        Boolean.toString(loss.mayLoseWrites()))))
+                                .toList(),
+                "quorate_loss_prediction",
+                "1 on the primary for each voter and each site, with labels that say what its loss would do.");
     }
 
     /** A scrape must not cause work for the Raft log, so the status counts as confirmed while this node hears a majority. */
     private AnswerSource source(ClusterView view) {
-        long heard = view.state().members().keySet().stream()
-                .filter(member -> member.equals(snapshot.node()) || view.isReachable(member))
-                .count();
+
         return new AnswerSource(
                 snapshot.node(),
                 snapshot.leadership().leader(),
                 snapshot.leadership().term(),
                 snapshot.leadership().isSelfReady(),
-                2 * heard > view.state().members().size(),
+                view.state().layout().hasMajority(node -> node.equals(snapshot.node()) || view.isReachable(node)),
                 snapshot.switchoverPendingFor());
     }
 

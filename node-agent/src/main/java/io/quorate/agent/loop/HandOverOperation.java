@@ -325,7 +325,8 @@ final class HandOverOperation {
         return target != null
                 && target.isFresh()
                 && target.status().role() == NodeRole.STANDBY
-                && target.status().upstream().equals(Optional.of(parts.self()));
+                && (target.status().upstream().equals(Optional.of(parts.self()))
+                        || cluster().streamsFromPrimary(switchover.to()));
     }
 
     /**
@@ -354,7 +355,7 @@ final class HandOverOperation {
 
     private Outcome release(WalPosition end) {
         FinalRelease release = new FinalRelease(parts, proposals, view.state().lastEpoch());
-        String why = "switchover to " + switchover.to() + " by " + switchover.requestedBy();
+        String why = LegacyText.RELEASED_FOR_SWITCHOVER + switchover.to() + " by " + switchover.requestedBy();
         return release.send(Optional.of(end), Optional.of(switchover.to()), why).isApplied()
                 ? new Outcome.Released()
                 : new Outcome.Unknown();

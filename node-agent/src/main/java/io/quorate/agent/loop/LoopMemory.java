@@ -38,6 +38,7 @@ import java.util.function.LongSupplier;
 
 /** The state that the control loop keeps between iterations. Confined to the loop thread. */
 final class LoopMemory {
+
     private static final Duration FIRST_BACKOFF = Duration.ofMillis(500);
     private static final Duration MAX_BACKOFF = Duration.ofSeconds(10);
     private static final Duration SLOT_CHECK_INTERVAL = Duration.ofSeconds(5);
@@ -99,6 +100,7 @@ final class LoopMemory {
     private final Stopwatch streaming;
     private final Stopwatch sinceStreamed;
     private final Stopwatch sinceSlots;
+    private final UpstreamTrial upstreamTrial;
     private final Stopwatch sinceSlow;
     private final Stopwatch sinceFailedOperation;
     private final Stopwatch sinceFailedEpoch;
@@ -156,6 +158,7 @@ final class LoopMemory {
         streaming = new Stopwatch(nanoTime);
         sinceStreamed = new Stopwatch(nanoTime);
         sinceSlots = new Stopwatch(nanoTime);
+        upstreamTrial = new UpstreamTrial(nanoTime);
         sinceSlow = new Stopwatch(nanoTime);
         sinceFailedOperation = new Stopwatch(nanoTime);
         sinceFailedEpoch = new Stopwatch(nanoTime);
@@ -191,6 +194,7 @@ final class LoopMemory {
                 notStreaming.elapsed(),
                 sinceStreamed.isRunning()
                         && sinceStreamed.elapsed().compareTo(StandbySelection.MAX_DISCONNECTED_TIME) < 0,
+                upstreamTrial.mayCascade(),
                 isDataUnusable(),
                 areSlotsDue(),
                 upstreamAnswer,
@@ -210,6 +214,7 @@ final class LoopMemory {
             sinceStreamed.restart();
         }
         unfinished.update(view, facts);
+        upstreamTrial.update(view);
         if (facts.standing() != NodeFacts.Standing.MINE_PAUSED || MAY_RELEASE.contains(action)) {
             confirmedEpoch = Optional.empty();
         }
@@ -501,6 +506,11 @@ final class LoopMemory {
         boolean isOverloaded = sinceSlow.isRunning() && sinceSlow.elapsed().compareTo(OVERLOAD) < 0;
         Duration interval = isOverloaded ? SLOT_CHECK_INTERVAL_UNDER_LOAD : SLOT_CHECK_INTERVAL;
         return !sinceSlots.isRunning() || sinceSlots.elapsed().compareTo(interval) > 0;
+    }
+
+    /** Records that the standby could not use its configured upstream, so that it stays with the primary for a while. */
+    void upstreamFailed() {
+        upstreamTrial.failed();
     }
 
     void slotsChecked() {

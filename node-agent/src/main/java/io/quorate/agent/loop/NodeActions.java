@@ -1,5 +1,6 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.decision.Cascade;
 import io.quorate.agent.decision.NodeDecision;
 import io.quorate.agent.decision.sync.SyncStep;
 import io.quorate.agent.decision.sync.SyncWork;
@@ -26,7 +27,7 @@ import io.quorate.consensus.log.ProposalOutcome;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
-import io.quorate.consensus.model.Member;
+import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PauseState;
 import io.quorate.consensus.model.Switchover;
@@ -40,7 +41,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -451,15 +451,17 @@ final class NodeActions {
 
     private boolean reconcileSlots(NodeView view) {
         memory.slotsChecked();
-        Set<NodeId> standbys = view.state().members().values().stream()
-                .filter(Member::isData)
-                .map(Member::id)
-                .filter(node -> !node.equals(parts.self()))
-                .collect(Collectors.toSet());
-        return run(
-                OperationCode.MAINTAIN_SLOTS.operation(),
-                true,
-                () -> parts.server().reconcileSlots(standbys, SHORT));
+        Set<NodeId> standbys = view.state().layout().standbysOf(parts.self());
+        return run(OperationCode.MAINTAIN_SLOTS.operation(), true, () -> {
+            ActionResult<Void> result = parts.server().reconcileSlots(standbys, SHORT);
+            Map<NodeId, Lsn> cascaded = Cascade.positions(view);
+            return cascaded.isEmpty() || result instanceof ActionResult.Failed<Void>
+                    ? result
+                    : parts.server()
+                            .rejoinSteps()
+                            .map(steps -> steps.releaseWal(cascaded, SHORT))
+                            .orElse(result);
+        });
     }
 
     /**

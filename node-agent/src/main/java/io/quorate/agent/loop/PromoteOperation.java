@@ -11,7 +11,6 @@ import io.quorate.consensus.log.ProposalOutcome;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Lease;
-import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.ReservedTimeline;
 import io.quorate.consensus.model.SyncSet;
@@ -20,7 +19,6 @@ import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -203,10 +201,6 @@ final class PromoteOperation {
     }
 
     private Set<NodeId> standbys() {
-        return view.state().members().values().stream()
-                .filter(Member::isData)
-                .map(Member::id)
-                .filter(node -> !node.equals(parts.self()))
-                .collect(Collectors.toSet());
+        return view.state().layout().standbysOf(parts.self());
     }
 }

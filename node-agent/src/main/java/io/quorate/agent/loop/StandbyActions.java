@@ -1,5 +1,6 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.decision.Cascade;
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.ServerProcess;
@@ -91,12 +92,22 @@ final class StandbyActions {
     }
 
     /**
-     * Points the standby at the primary. An unreadable promise file forbids following a new primary, but the Raft log
+     * Points the standby at the primary or its upstream. An unreadable promise file forbids following a new primary, but the Raft log
      * shows that this epoch is later than any promise, so the promise is written again. A WAL receiver that has not
      * been stopped is left running, because commits may be waiting for it and it can continue without a stop.
      */
     boolean follow(NodeView view) {
-        Upstream upstream = Upstream.of(view.state(), view.others());
+        Upstream upstream = Cascade.receiverTarget(view)
+                .map(node -> Upstream.of(node, view.state(), view.others()).asStandby())
+                .orElseGet(() -> Upstream.of(view.state(), view.others()));
+        if (!upstream.isStandby()
+                && view.server()
+                        .receiver()
+                        .upstream()
+                        .filter(node -> !node.equals(upstream.node()))
+                        .isPresent()) {
+            memory.upstreamFailed();
+        }
         boolean isReceiverStopped = view.server().receiver().isStopped();
         Supplier<ActionResult<Void>> following = () -> {
             ActionResult<Void> result = server.follow(upstream, SHORT);
@@ -111,7 +122,11 @@ final class StandbyActions {
                 OperationCode.FOLLOW.named("following"),
                 false,
                 operations.yielding(afterWalCheck(view, following)),
-                result -> {});
+                result -> {
+                    if (upstream.isStandby() && result instanceof ActionResult.Failed<Void>) {
+                        memory.upstreamFailed();
+                    }
+                });
     }
 
     /** Prevents the operation on a server that has lost flushed WAL, which only a clone repairs. */

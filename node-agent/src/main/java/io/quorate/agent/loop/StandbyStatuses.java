@@ -1,6 +1,9 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.decision.Cascade;
 import io.quorate.agent.decision.Eligibility;
+import io.quorate.agent.decision.sync.ObservedStandby;
+import io.quorate.agent.decision.sync.SiteSelection;
 import io.quorate.agent.decision.sync.StandbySelection;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeState;
@@ -26,11 +29,11 @@ record StandbyStatuses(NodeId self, ClusterState state, Map<NodeId, SeenStatus> 
         others = Map.copyOf(others);
     }
 
-    /** Returns all data nodes except {@code self}. */
+    /** Returns all voting data nodes except {@code self}. */
     static Set<NodeId> of(ClusterState state, NodeId self) {
         Set<NodeId> standbys = new TreeSet<>();
         state.members().values().stream()
-                .filter(Member::isData)
+                .filter(Member::isPromotable)
                 .map(Member::id)
                 .filter(node -> !node.equals(self))
                 .forEach(standbys::add);
@@ -46,10 +49,27 @@ record StandbyStatuses(NodeId self, ClusterState state, Map<NodeId, SeenStatus> 
         Set<NodeId> expected = new TreeSet<>();
         for (NodeId node : all()) {
             fresh(node)
-                    .filter(status -> isWaitedFor(node) && isAboutToStream(status))
+                    .filter(status -> isWaitedFor(node) && !isToCascade(node) && isAboutToStream(status))
                     .ifPresent(status -> expected.add(node));
         }
-        return expected;
+        return sites().select(expected);
+    }
+
+    boolean isToCascade(NodeId node) {
+        return new Cascade(new ClusterView(state, others, SeenStatus.FRESH), node)
+                .upstream()
+                .isPresent();
+    }
+
+    SiteSelection sites() {
+        return new SiteSelection(state, self);
+    }
+
+    ObservedStandby.Distance distance(NodeId node) {
+        if (!sites().isRemote(node)) {
+            return ObservedStandby.Distance.LOCAL;
+        }
+        return follows(node) ? ObservedStandby.Distance.REMOTE_FOLLOWING : ObservedStandby.Distance.REMOTE;
     }
 
     private static boolean isAboutToStream(NodeStatus status) {

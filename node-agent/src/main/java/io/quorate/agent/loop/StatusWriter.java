@@ -5,6 +5,7 @@ import io.quorate.agent.decision.Fact;
 import io.quorate.agent.decision.LostWal;
 import io.quorate.agent.decision.NodeFacts;
 import io.quorate.agent.decision.NodeFactsReader;
+import io.quorate.agent.decision.SpareStandbys;
 import io.quorate.agent.decision.sync.SyncWork;
 import io.quorate.agent.observation.AdoptionObstacle;
 import io.quorate.agent.observation.ElectionPromise;
@@ -93,7 +94,10 @@ final class StatusWriter {
                 server.incarnation(),
                 view.memory().promise().filter(cut -> isPresent(cut, view)).filter(cut -> mayPromise(cut, view)),
                 view.memory().detectorResult().unreachableEpoch(),
-                facts.waitsToLeaveQuorum() || facts.is(Fact.STOPPING) || isBeingRebuilt(view),
+                facts.waitsToLeaveQuorum()
+                        || facts.is(Fact.STOPPING)
+                        || isBeingRebuilt(view)
+                        || SpareStandbys.leavesForRestart(view),
                 isUnmanaged(view, facts),
                 notElectable(view, releasedEpoch),
                 releasedEpoch,
@@ -240,7 +244,7 @@ final class StatusWriter {
                 .upstreamAnswer()
                 .filter(UpstreamAnswer::isWalRemoved)
                 .isPresent();
-        // Every change of the synchronous standbys makes all WAL receivers reconnect, which is not a fault.
+        // A change of the synchronous standbys can make the WAL receivers reconnect, which is not a fault.
         boolean isStreaming = server.receiver().isStreaming() || view.memory().hasJustStreamed();
         return isStreaming && !isRejected ? NodeState.STREAMING : NodeState.CATCHING_UP;
     }

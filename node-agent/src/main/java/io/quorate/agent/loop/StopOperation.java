@@ -2,6 +2,7 @@ package io.quorate.agent.loop;
 
 import io.quorate.agent.decision.CatchUpTime;
 import io.quorate.agent.decision.Wording;
+import io.quorate.agent.decision.operator.Failback;
 import io.quorate.agent.decision.operator.Preflight;
 import io.quorate.agent.decision.operator.SwitchoverPreflight;
 import io.quorate.agent.loop.HandOverOperation.Limits;
@@ -205,7 +206,7 @@ final class StopOperation {
                 Switchover.Kind.SWITCHOVER,
                 Optional.of(parts.self()),
                 ((Preflight.Ready) checked).to(),
-                "quorate-agent stop");
+                Failback.FOR_NODE_STOP);
         BlockingProposals quickProposals =
                 new BlockingProposals(parts.proposals(), parts.log(), parts.threads(), PROPOSAL_TIMEOUT);
         ProposalOutcome outcome = quickProposals.propose(
@@ -219,11 +220,7 @@ final class StopOperation {
     }
 
     private boolean isMajorityWithoutThis() {
-        long reachable = cluster.state().members().keySet().stream()
-                .filter(node -> !node.equals(parts.self()))
-                .filter(cluster::isReachable)
-                .count();
-        return 2 * reachable > cluster.state().members().size();
+        return cluster.state().layout().hasMajority(node -> !node.equals(parts.self()) && cluster.isReachable(node));
     }
 
     private boolean isPrimary(NodeId node) {

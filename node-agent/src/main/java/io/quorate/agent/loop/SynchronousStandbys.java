@@ -256,7 +256,9 @@ final class SynchronousStandbys {
         for (NodeId node : observation.replication().confirmed(run.epoch(), run.verifiedFrom())) {
             statuses.incarnation(node).ifPresent(incarnation -> confirmed.put(node, incarnation));
         }
-        Set<NodeId> leaving = new TreeSet<>();
+        Map<NodeId, Incarnation> desired = new TreeMap<>(desiredStandbys);
+        desired.keySet().retainAll(statuses.sites().select(desiredStandbys.keySet()));
+        Set<NodeId> leaving = new TreeSet<>(statuses.sites().forbidden());
         standbys.stream()
                 .filter(ObservedStandby::mustLeave)
                 .map(ObservedStandby::node)
@@ -268,7 +270,7 @@ final class SynchronousStandbys {
                 configured,
                 run.isVerified(configured, statuses.others()),
                 confirmed,
-                desiredStandbys,
+                desired,
                 leaving,
                 state.settings().durability(),
                 state.settings().acknowledgements());
@@ -305,7 +307,7 @@ final class SynchronousStandbys {
     private static Map<NodeId, Incarnation> withExpected(
             Map<NodeId, Incarnation> present, SyncSet configured, Set<NodeId> expected, StandbyStatuses statuses) {
         Map<NodeId, Incarnation> all = new TreeMap<>(present);
-        // Changing the set terminates every WAL sender while clients wait. A standby that is not needed now is added
+        // Changing the set takes time while clients wait. A standby that is not needed now is added
         // later, in the usual way.
         if (present.keySet().stream().filter(configured.standbys()::contains).count()
                 >= statuses.state().settings().acknowledgements()) {
@@ -324,6 +326,11 @@ final class SynchronousStandbys {
         Map<NodeId, Incarnation> recorded =
                 statuses.state().established().map(SyncReplication::members).orElse(Map.of());
         boolean isOverloaded = sinceSlow.isRunning() && sinceSlow.elapsed().compareTo(OVERLOAD) < 0;
+        // With durability strict, a failed standby stays in the record until a cascaded one has taken its place.
+        boolean hasFailedStandby = recorded.keySet().stream()
+                .map(node ->
+                        run.tracks().notProgressingFor(node).plus(run.tracks().notConnectedFor(node)))
+                .anyMatch(time -> time.compareTo(StandbySelection.MAX_DISCONNECTED_TIME) >= 0);
         List<ObservedStandby> standbys = new ArrayList<>();
         for (NodeId node : statuses.all()) {
             // A standby whose agent is silent keeps its recorded incarnation. Its WAL sender shows whether it is
@@ -337,13 +344,14 @@ final class SynchronousStandbys {
                     node,
                     incarnation.get(),
                     recorded.containsKey(node) || configured.standbys().contains(node),
-                    statuses.isLeaving(node),
+                    statuses.isLeaving(node) || (!hasFailedStandby && statuses.isToCascade(node)),
                     run.tracks().unableFor(node, !statuses.couldPromise(node)).compareTo(MAX_SILENCE) < 0,
                     confirmed.contains(node),
                     run.tracks().notConnectedFor(node),
                     run.tracks().notProgressingFor(node),
                     run.tracks().caughtUpFor(node),
-                    isOverloaded && statuses.follows(node)));
+                    isOverloaded && statuses.follows(node),
+                    statuses.distance(node)));
         }
         return standbys;
     }
@@ -359,7 +367,7 @@ final class SynchronousStandbys {
             SyncReplication record = established.get();
             return record.isAlone()
                     ? SyncSet.BLOCKED
-                    : new SyncSet(record.members().keySet(), record.members().size() - record.promises() + 1);
+                    : new SyncSet(record.members().keySet(), record.copies());
         }
         Set<NodeId> expected = new StandbyStatuses(self, state, others).expected();
         int acknowledgements = state.settings().acknowledgements();

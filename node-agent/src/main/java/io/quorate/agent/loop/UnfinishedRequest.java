@@ -79,7 +79,7 @@ final class UnfinishedRequest {
     }
 
     private static boolean isServing(NodeView view, NodeFacts facts) {
-        boolean isFollowing = facts.receiver() == Receiver.AT_PRIMARY
+        boolean isFollowing = (facts.receiver() == Receiver.AT_PRIMARY || facts.receiver() == Receiver.MUST_MOVE)
                 && view.server().receiver().isStreaming()
                 && !facts.is(Fact.PORT_CLOSED);
         return facts.is(Fact.ADMITS_CLIENTS) && (view.server().process().isPrimary() || isFollowing);

@@ -56,7 +56,7 @@ public final class NodeSnapshots implements Supplier<NodeSnapshot> {
                 own,
                 new LeaseView(hasDeadline, remaining.isPresent()),
                 remaining,
-                log.applied().state(),
+                log.applied().state().visibleTo(identity.node()),
                 leadership,
                 leaderSeen,
                 exchange.others(),

@@ -29,8 +29,14 @@ public final class RaftSetup {
                 recovery.map(order -> List.copyOf(order.members())).orElseGet(config::members);
         List<RaftVoter> voters = members.stream()
                 .filter(unused -> bootstrap.raftIncarnation() == Member.FIRST_INCARNATION)
-                .map(member -> new RaftVoter(member.id(), Member.FIRST_INCARNATION, member.raftAddress()))
+                .map(member ->
+                        new RaftVoter(member.id(), Member.FIRST_INCARNATION, member.raftAddress(), !member.isVoter()))
                 .toList();
+        if (voters.isEmpty() && !config.self().isVoter()) {
+            // Ratis takes the role from the initial group, and would otherwise start an election from this node.
+            voters = List.of(new RaftVoter(
+                    config.node(), bootstrap.raftIncarnation(), config.self().raftAddress(), true));
+        }
         RaftTuning tuning = new RaftTuning(
                 config.raft().electionTimeoutMin(),
                 config.raft().electionTimeoutMax(),

@@ -54,13 +54,29 @@ public record ClusterView(ClusterState state, Map<NodeId, SeenStatus> statuses, 
                         .isPresent());
     }
 
-    /** Returns true if the node is streaming directly from the current primary. */
+    /** Returns true if the node is streaming from the current primary, directly or through its configured upstream. */
     public boolean streamsFromPrimary(NodeId node) {
         return primary().isPresent()
                 && fresh(node)
                         .filter(status -> status.state() == NodeState.STREAMING)
-                        .filter(status -> status.upstream().equals(primary()))
+                        .filter(status -> status.upstream().equals(primary())
+                                || cascadesFrom(node)
+                                        .filter(this::streamsFromPrimary)
+                                        .isPresent())
                         .isPresent();
+    }
+
+    /** Returns the configured upstream of the node if its WAL receiver points there. */
+    public Optional<NodeId> cascadesFrom(NodeId node) {
+        return state.layout()
+                .placementOf(node)
+                .upstream()
+                .filter(upstream -> fresh(node).flatMap(NodeStatus::upstream).equals(Optional.of(upstream)));
+    }
+
+    /** Returns the members that take part in elections of the primary, other than the given node, ordered by name. */
+    public List<Member> promotableExcept(Optional<NodeId> node) {
+        return dataMembersExcept(node).stream().filter(Member::isVoter).toList();
     }
 
     /** Returns the PostgreSQL system identifier of the cluster, or that of the primary until one is recorded. */

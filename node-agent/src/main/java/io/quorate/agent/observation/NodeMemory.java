@@ -31,6 +31,7 @@ import java.util.Optional;
  * @param silence how long the server has been unresponsive or unable to write to its disk; zero if it is healthy
  * @param orphaned how long processes have outlived their postmaster outside an operation; empty if there are none
  * @param starting how long the server has been starting outside an operation; zero if it is not
+ * @param mayCascade false if the standby has recently failed to stream from its configured upstream
  * @param isDataUnusable whether the recent starts have all failed because of the data, for some time, and no clone was
  *     made for that reason recently
  * @param slotsAreDue whether the next check of the primary's replication slots is due
@@ -68,6 +69,7 @@ public record NodeMemory(
         Duration starting,
         Duration notStreaming,
         boolean hasJustStreamed,
+        boolean mayCascade,
         boolean isDataUnusable,
         boolean slotsAreDue,
         Optional<UpstreamAnswer> upstreamAnswer,

@@ -6,6 +6,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.ChannelOption;
 import io.quorate.agent.transport.AgentTransport;
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Layout;
 import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
 import java.util.HashMap;
@@ -66,6 +67,14 @@ public final class PeerChannels implements AutoCloseable {
         Map<NodeId, String> others = new TreeMap<>(addresses());
         others.remove(self);
         return others;
+    }
+
+    /** Returns the other nodes to which this node sends its status. */
+    Set<NodeId> statusReceivers() {
+        Layout layout = topology.get().layout();
+        Set<NodeId> receivers = others().keySet();
+        receivers.removeIf(node -> !layout.exchangeStatus(self, node));
+        return receivers;
     }
 
     /**

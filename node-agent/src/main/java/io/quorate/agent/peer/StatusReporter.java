@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Sends this node's status to every other agent, periodically and on request, and stores it on the local status board.
+ * Sends this node's status to the other agents, periodically and on request, and stores it on the local status board.
  *
  * <p>Each node has its own {@link ReportSender}, so a slow node delays no other. A failed report is harmless, because the
  * next one supersedes it. All work runs on one dedicated thread.
@@ -113,7 +113,7 @@ public final class StatusReporter implements AutoCloseable {
     }
 
     private void send(ReportRequest request) {
-        Set<NodeId> others = channels.others().keySet();
+        Set<NodeId> others = channels.statusReceivers();
         senders.keySet().retainAll(others);
         lastFailures.keySet().retainAll(others);
         problems.keySet().retainAll(others);

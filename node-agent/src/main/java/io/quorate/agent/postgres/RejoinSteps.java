@@ -1,8 +1,10 @@
 package io.quorate.agent.postgres;
 
+import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
@@ -16,6 +18,9 @@ public interface RejoinSteps {
      * checkpoint after the promotion would otherwise remove. A lagging standby and a former primary may need that WAL.
      */
     ActionResult<Void> reserveWal(Set<NodeId> standbys, Duration deadline);
+
+    /** Releases the WAL that the primary keeps for cascaded standbys, up to the positions that they have flushed. */
+    ActionResult<Void> releaseWal(Map<NodeId, Lsn> positions, Duration deadline);
 
     /**
      * Fails if standbys that are still pointed at this server cannot safely follow it onto a new timeline by themselves. That is the case when its

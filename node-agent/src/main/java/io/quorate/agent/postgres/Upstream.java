@@ -19,8 +19,14 @@ import java.util.Optional;
  *     certificates
  * @param renewals the renewal count of its lease in this node's Raft log. A {@link ReceiverPromise} from a
  *     suspicion needs it even after eager failover was turned off
+ * @param isStandby whether the node passes on the WAL of the primary. It keeps no replication slots for other nodes
  */
-public record Upstream(NodeId node, String host, int port, Epoch epoch, boolean acceptsTls, long renewals) {
+public record Upstream(
+        NodeId node, String host, int port, Epoch epoch, boolean acceptsTls, long renewals, boolean isStandby) {
+    public Upstream(NodeId node, String host, int port, Epoch epoch, boolean acceptsTls, long renewals) {
+        this(node, host, port, epoch, acceptsTls, renewals, false);
+    }
+
     public Upstream(NodeId node, String host, int port, Epoch epoch, boolean acceptsTls) {
         this(node, host, port, epoch, acceptsTls, 0);
     }
@@ -62,7 +68,11 @@ public record Upstream(NodeId node, String host, int port, Epoch epoch, boolean 
 
     /** Returns a copy that specifies whether the upstream is known to accept TLS. */
     public Upstream withTls(boolean isTlsAccepted) {
-        return new Upstream(node, host, port, epoch, isTlsAccepted, renewals);
+        return new Upstream(node, host, port, epoch, isTlsAccepted, renewals, isStandby);
+    }
+
+    public Upstream asStandby() {
+        return new Upstream(node, host, port, epoch, acceptsTls, renewals, true);
     }
 
     /** Returns {@code host:port}, with an IPv6 address in brackets. */

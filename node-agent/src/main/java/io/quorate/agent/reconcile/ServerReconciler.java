@@ -97,7 +97,7 @@ public final class ServerReconciler implements AutoCloseable {
         boolean hasEarlierStandby = view.earlierAgents().stream().anyMatch(Member::isData);
         // The limit is left as it is while the version of another node is unknown.
         if (hasEarlierStandby
-                || view.dataMembersExcept(Optional.of(self)).stream()
+                || view.promotableExcept(Optional.of(self)).stream()
                         .allMatch(member -> view.seen(member.id()).isPresent())) {
             server.limitAllWalSenders(hasEarlierStandby);
         }

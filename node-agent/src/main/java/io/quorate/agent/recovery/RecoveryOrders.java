@@ -150,8 +150,7 @@ public final class RecoveryOrders {
      */
     public List<Member> possibleQuorum(RecoveryOrder order) throws RecoveryRefusal {
         ClusterState last = log().applied().state();
-        if (last.recovery() >= order.number()
-                || 2 * order.survivors().size() <= last.members().size()) {
+        if (last.recovery() >= order.number() || !last.layout().hasMajority(order.survivors()::contains)) {
             return List.of();
         }
         return last.members().values().stream()

@@ -6,7 +6,12 @@ import io.quorate.agent.transport.CallerGate;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * Validates the fields of an operator's request. Each error names the field, its value and the expected values. This
@@ -91,5 +96,18 @@ public final class RequestChecks {
         return state.isBootstrapped()
                 ? "the nodes are " + Wording.list(state.members().keySet())
                 : "the cluster has not been created yet";
+    }
+
+    /** Returns the named members together with the members of the named sites. */
+    public static Set<NodeId> nodesAndSites(List<String> names, ClusterState state) {
+        Map<String, Set<NodeId>> known = new TreeMap<>(state.layout().sites());
+        state.members().keySet().forEach(node -> known.put(node.name(), Set.of(node)));
+        Set<NodeId> nodes = new TreeSet<>();
+        for (String name : names) {
+            nodes.addAll(Optional.ofNullable(known.get(name))
+                    .orElseThrow(() -> Refusals.invalid("invalid value \"" + name
+                            + "\" for a node or site: expected one of " + String.join(", ", known.keySet()))));
+        }
+        return nodes;
     }
 }

@@ -46,6 +46,7 @@ final class Permissions {
                         "GetHistory",
                         "GetDecisions",
                         "ExplainNode",
+                        "ExplainLoss",
                         "GetSettings",
                         "GetPolicyHistory",
                         "GetVersion",

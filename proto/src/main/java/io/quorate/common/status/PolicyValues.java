@@ -24,12 +24,30 @@ public final class PolicyValues {
         values.put("lease.duration", Quantities.of(Duration.ofMillis(policy.getLeaseDurationMs())));
         values.put("lease.margin", Quantities.of(Duration.ofMillis(policy.getLeaseMarginMs())));
         values.put("lease.renewal_interval", Quantities.of(Duration.ofMillis(policy.getRenewalIntervalMs())));
+        values.putAll(ofSites(policy));
         return values;
     }
 
-    /** Returns all values as {@code name=value}, separated by spaces. */
+    private static Map<String, String> ofSites(ClusterSettings policy) {
+        Map<String, String> values = new LinkedHashMap<>();
+        values.put("synchronous_site", synchronousSite(policy));
+        values.put("preferred_site", policy.getPreferredSite().isEmpty() ? "none" : policy.getPreferredSite());
+        values.put("failback_after", Quantities.of(Duration.ofMillis(policy.getFailbackAfterMs())));
+        return values;
+    }
+
+    public static String synchronousSite(ClusterSettings policy) {
+        return policy.getSynchronousSite()
+                .name()
+                .replace("SYNCHRONOUS_SITE_", "")
+                .toLowerCase(Locale.ROOT);
+    }
+
+    /** Returns the values as {@code name=value}, separated by spaces. The defaults for sites are left out. */
     public static String assignments(ClusterSettings policy) {
-        return assignments(of(policy));
+        Map<String, String> values = of(policy);
+        ofSites(ClusterSettings.getDefaultInstance()).forEach(values::remove);
+        return assignments(values);
     }
 
     private static String assignments(Map<String, String> values) {

@@ -90,8 +90,15 @@ public final class ProblemList {
             return ProblemCode.WRITES_BLOCKED.hint("");
         }
         long streaming = WritablePrimary.streamingStandbys(status);
+        List<String> changes = new ArrayList<>();
+        if (WritablePrimary.lacksRemoteStandby(status)) {
+            changes.add("synchronous_site=prefer_remote");
+        }
+        if (streaming < Math.max(1, status.getSettings().getAcknowledgements())) {
+            changes.add(streaming == 0 ? "durability=quorum" : "acknowledgements=" + streaming);
+        }
         return Hint.of("start or repair the standbys; to accept commits with fewer copies instead, run"
-                + " 'clusterctl policy set " + (streaming == 0 ? "durability=quorum" : "acknowledgements=" + streaming)
+                + " 'clusterctl policy set " + String.join(" ", changes)
                 + "'");
     }
 

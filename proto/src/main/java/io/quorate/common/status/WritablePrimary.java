@@ -2,10 +2,13 @@ package io.quorate.common.status;
 
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Durability;
+import io.quorate.proto.v1.Member;
 import io.quorate.proto.v1.MemberStatus;
 import io.quorate.proto.v1.PauseState;
 import io.quorate.proto.v1.SyncReplication;
+import io.quorate.proto.v1.SynchronousSite;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Determines from one cluster status whether clients can write. */
 public final class WritablePrimary {
@@ -99,13 +102,28 @@ public final class WritablePrimary {
 
     static boolean lacksStandbys(ClusterStatus status) {
         return status.getSettings().getDurability() == Durability.DURABILITY_STRICT
-                && streamingStandbys(status) < Math.max(1, status.getSettings().getAcknowledgements());
+                && (streamingStandbys(status) < Math.max(1, status.getSettings().getAcknowledgements())
+                        || lacksRemoteStandby(status));
+    }
+
+    /** Returns true if the policy requires a standby outside the primary's site, and none is streaming. */
+    static boolean lacksRemoteStandby(ClusterStatus status) {
+        return status.getSettings().getSynchronousSite() == SynchronousSite.SYNCHRONOUS_SITE_REQUIRE_REMOTE
+                && status.getMembersList().stream()
+                        .map(MemberStatus::getMember)
+                        .filter(member -> member.getName().equals(status.getPrimary()))
+                        .anyMatch(primary -> acknowledging(status)
+                                .allMatch(standby -> standby.getSite().equals(primary.getSite())));
     }
 
     static long streamingStandbys(ClusterStatus status) {
+        return acknowledging(status).count();
+    }
+
+    private static Stream<Member> acknowledging(ClusterStatus status) {
         return status.getMembersList().stream()
-                .map(MemberView::of)
-                .filter(member -> member.isIn(MemberState.STREAMING))
-                .count();
+                .filter(member -> MemberView.of(member).isIn(MemberState.STREAMING))
+                .map(MemberStatus::getMember)
+                .filter(member -> !member.getNeverAcknowledges());
     }
 }

@@ -22,7 +22,7 @@ final class Differences {
     /** Matches the settings that are imported for each node, and those that differ by design and are not needed. */
     private static final Pattern PER_NODE = Pattern.compile(
             "scope|name|(postgresql|restapi)\\.(connect|proxy)_address|postgresql\\.(data_dir|config_dir|pgpass)"
-                    + "|tags\\.(nofailover|failover_priority|nosync|noloadbalance)"
+                    + "|tags\\.(nofailover|failover_priority|nosync|noloadbalance|replicatefrom)"
                     + "|(etcd3?|consul|zookeeper|exhibitor|kubernetes|raft|log|ctl)\\..*|bootstrap\\.(?!dcs\\.).*"
                     + "|node_id|node_name|conninfo|data_directory|config_directory|priority|log_file");
 

@@ -51,13 +51,14 @@ public record Imported(
             int priority,
             boolean mayAcknowledge,
             boolean isLoadBalanced,
+            Optional<NodeId> upstream,
             Map<String, String> own) {
         public Node {
             own = Map.copyOf(own);
         }
 
         Node withPriority(int number) {
-            return new Node(cluster, id, postgres, rank, number, mayAcknowledge, isLoadBalanced, own);
+            return new Node(cluster, id, postgres, rank, number, mayAcknowledge, isLoadBalanced, upstream, own);
         }
     }
 }

@@ -20,6 +20,7 @@ final class NodeDraft {
     private Optional<Address> postgres = Optional.empty();
     private int priority = Member.DEFAULT_PRIORITY;
     private int rank;
+    private Optional<String> upstream = Optional.empty();
     private boolean mayAcknowledge = true;
     private boolean isLoadBalanced = true;
 
@@ -37,6 +38,10 @@ final class NodeDraft {
 
     void node(Entry entry) {
         name = name(entry);
+    }
+
+    void upstream(Entry entry) {
+        upstream = name(entry);
     }
 
     /** Converts a name to a valid Quorate name, which allows fewer characters than Patroni and repmgr do. */
@@ -123,6 +128,7 @@ final class NodeDraft {
                         priority,
                         mayAcknowledge,
                         isLoadBalanced,
+                        upstream.filter(other -> !other.equals(name.get())).map(NodeId::new),
                         own));
     }
 }

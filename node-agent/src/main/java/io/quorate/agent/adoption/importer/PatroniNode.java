@@ -138,6 +138,9 @@ final class PatroniNode {
         if (file.take("tags.noloadbalance").flatMap(this::isTrue).orElse(false)) {
             node.excludeFromLoadBalancing();
         }
+        file.take("tags.replicatefrom")
+                .filter(entry -> !entry.text().isBlank() && !entry.text().equalsIgnoreCase("false"))
+                .ifPresent(node::upstream);
         file.dropBelow("tags", entry -> entry.text().equalsIgnoreCase("false"));
     }
 

@@ -41,7 +41,7 @@ final class PatroniReplacements {
             postgresql.proxy_address = clients find the primary with 'clusterctl uri' or through health checks
             postgresql.bin_name = the PostgreSQL programs must have their standard names
             postgresql.use_unix_socket, postgresql.use_unix_socket_repl, postgresql.krbsrvname = no equivalent setting is needed
-            tags.clonefrom, tags.replicatefrom, tags.nostream = all standbys stream from the primary. A clone prefers a backup or a standby, and 'clusterctl reinit NODE --from SOURCE' chooses the source
+            tags.clonefrom, tags.nostream = all standbys stream. A clone prefers a backup or a standby, and 'clusterctl reinit NODE --from SOURCE' chooses the source
             tags = nodes have no custom tags: list in the load balancer only the nodes that it should check""");
 
     private PatroniReplacements() {}

@@ -6,6 +6,7 @@ import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
+import io.quorate.consensus.model.Layout;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
@@ -21,10 +22,15 @@ public final class CloneSources {
 
     private CloneSources() {}
 
-    /** Returns the usable standbys, those that have replayed the most WAL first. */
+    /** Returns the usable standbys, those that have replayed the most WAL first. A primary in the target's site is better than any remote standby. */
     public static List<NodeId> standbys(ClusterView view, NodeId target) {
+        Layout layout = view.state().layout();
+        boolean isPrimaryNear = view.holder()
+                .filter(primary -> layout.isInSite(primary, layout.siteOf(target)))
+                .isPresent();
         return view.dataMembersExcept(view.holder()).stream()
                 .map(Member::id)
+                .filter(node -> !isPrimaryNear || !layout.areRemote(node, target))
                 .filter(node -> refusal(view, target, node).isEmpty())
                 .sorted(Comparator.comparing((NodeId node) ->
                                 view.fresh(node).flatMap(NodeStatus::replayLsn).orElse(new Lsn(0)))
@@ -48,8 +54,8 @@ public final class CloneSources {
     }
 
     /**
-     * Returns true if the standby was up to date a moment ago and is connecting to the primary. Every standby does that just
-     * before a rebuild, because the primary ends all WAL senders when the target leaves the synchronous standbys.
+     * Returns true if the standby was up to date a moment ago and is connecting to the primary. A standby can do that just
+     * before a rebuild, because the primary may end all WAL senders when the target leaves the synchronous standbys.
      */
     private static boolean isReconnecting(ClusterView view, NodeId standby) {
         boolean isSynchronous = view.state()

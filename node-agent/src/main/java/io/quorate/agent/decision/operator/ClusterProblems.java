@@ -46,6 +46,7 @@ final class ClusterProblems {
             ScheduleProblems::find,
             ClusterProblems::noStandbyCouldTakeOver,
             (view, source) -> SlotProtection.problems(view),
+            (view, source) -> SiteProblems.find(view),
             ClusterProblems::severalSystems,
             ClusterProblems::policyPending,
             ClusterProblems::evenVoters,
@@ -275,7 +276,7 @@ final class ClusterProblems {
     }
 
     private static Stream<Finding> evenVoters(ClusterView view, AnswerSource source) {
-        int voters = view.state().members().size();
+        int voters = view.state().layout().voters().size();
         return when(
                 ProblemCode.EVEN_VOTER_COUNT,
                 voters > 0 && voters % 2 == 0,

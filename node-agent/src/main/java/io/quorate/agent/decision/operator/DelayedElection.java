@@ -39,7 +39,7 @@ public record DelayedElection(NodeId self, ClusterView requested, Optional<SeenS
                 .filter(last -> last.epoch().equals(requested.state().lastEpoch()))
                 .isEmpty();
         return hasFailed
-                && now.dataMembersExcept(Optional.of(self)).stream()
+                && now.promotableExcept(Optional.of(self)).stream()
                         .noneMatch(member -> now.isReachable(member.id()) && !requested.isReachable(member.id()));
     }
 

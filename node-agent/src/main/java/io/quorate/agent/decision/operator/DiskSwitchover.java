@@ -32,9 +32,13 @@ public final class DiskSwitchover {
                 .map(Member::id)
                 // Require a health report. An agent of an earlier version sends none, and its data volume may be just
                 // as full.
-                .filter(node -> health(view, node).filter(DiskSwitchover::isFit).isPresent())
+                .filter(node -> isFit(view, node))
                 .filter(node -> SwitchoverPreflight.checkAutomatic(view, Optional.of(node)) instanceof Preflight.Ready)
                 .findFirst();
+    }
+
+    static boolean isFit(ClusterView view, NodeId node) {
+        return health(view, node).filter(DiskSwitchover::isFit).isPresent();
     }
 
     private static boolean isFit(HealthReport health) {

@@ -82,7 +82,7 @@ final class LastingStates {
 
     private static List<NodeId> dataNodes(ClusterView view, Predicate<NodeId> filter) {
         return view.state().members().values().stream()
-                .filter(Member::isData)
+                .filter(Member::isPromotable)
                 .map(Member::id)
                 .filter(filter)
                 .toList();

@@ -1,6 +1,7 @@
 package io.quorate.agent.decision.operator;
 
 import io.quorate.agent.decision.Wording;
+import io.quorate.agent.decision.sync.SiteSelection;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Durability;
@@ -35,7 +36,10 @@ public final class MemberPreflight {
                     + Wording.list(names(after, mayAcknowledge)) + " would remain eligible: " + consequence(state));
         }
         Predicate<Member> isAvailable = member -> member.canBeSynchronous() && view.streamsFromPrimary(member.id());
-        return view.primary().equals(Optional.of(change.node())) || count(after, isAvailable) >= acknowledgements
+        return view.primary().equals(Optional.of(change.node()))
+                        || new SiteSelection(state, view.holder().orElse(change.node()))
+                                        .usable(names(after, isAvailable))
+                                >= acknowledgements
                 ? Optional.empty()
                 : Optional.of(
                         "too few standbys would be streaming without " + change.node() + ": " + consequence(state));

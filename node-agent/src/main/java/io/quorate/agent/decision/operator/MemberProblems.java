@@ -131,7 +131,8 @@ final class MemberProblems {
             return Stream.of(status.isRewindRefused() ? finding.withHint(Hint.NONE) : finding);
         }
         return when(
-                !status.upstream().equals(primary),
+                !status.upstream().equals(primary)
+                        && view.cascadesFrom(member.id()).isEmpty(),
                 member,
                 ProblemCode.WRONG_UPSTREAM,
                 "the standby is streaming from "
@@ -227,7 +228,7 @@ final class MemberProblems {
      * reported only once, as "cannot take over".
      */
     private static boolean isPossibleSuccessor(ClusterView view, Member member) {
-        return member.isData() && !view.holder().equals(Optional.of(member.id()));
+        return member.isPromotable() && !view.holder().equals(Optional.of(member.id()));
     }
 
     private static Stream<Finding> reportedProblems(ClusterView view, Member member, NodeStatus status) {

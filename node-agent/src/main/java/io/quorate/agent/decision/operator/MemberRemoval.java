@@ -75,7 +75,7 @@ public record MemberRemoval(ClusterView view, NodeId self, NodeId node, Optional
      * ones by themselves.
      */
     private Optional<String> majority() {
-        Set<NodeId> remaining = new TreeSet<>(view.state().members().keySet());
+        Set<NodeId> remaining = new TreeSet<>(view.state().layout().voters());
         remaining.remove(node);
         Set<NodeId> unreachable = new TreeSet<>(remaining);
         unreachable.removeIf(other -> other.equals(self) || view.isReachable(other));

@@ -49,8 +49,8 @@ public record NextPrimary(boolean wouldBeElected, List<String> reasons) {
             obstacles.add("the cluster is paused or resuming: the lease is not granted until it is running again");
             PausedLease.ofUnreachableHolder(view).ifPresent(hint -> obstacles.add(hint.text()));
         }
-        if (!member.isData()) {
-            obstacles.add(Eligibility.witness(node).message());
+        if (!member.isPromotable()) {
+            Eligibility.obstacles(view, member).forEach(obstacle -> obstacles.add(obstacle.message()));
         }
         if (view.state().systemIdentifier().isEmpty()) {
             return obstacles.isEmpty() ? first(view, node) : notElected(obstacles);

@@ -11,7 +11,9 @@ import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.SitePolicy;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -25,6 +27,7 @@ import java.util.stream.Stream;
 public record PolicyChange(ClusterView view, ClusterSettings next, boolean mayWritesWait) {
     private static final Conditions<PolicyChange> CHANGE = ClusterConditions.ANY_CHANGE
             .within(PolicyChange::view)
+            .then(new Condition<>("the members are in the sites that the policy needs", PolicyChange::missingSites))
             .then(Condition.single(
                     "with durability strict, the cluster has enough members that can be synchronous standbys",
                     PolicyChange::missingMembers))
@@ -67,6 +70,11 @@ public record PolicyChange(ClusterView view, ClusterSettings next, boolean mayWr
                                 "with eager failover, the old primary can return stale reads for up to "
                                         + Quantities.of(next.leaseDuration()) + " after a failover"),
                         when(
+                                next.sites().synchronousSite() != now.sites().synchronousSite()
+                                        && (now.sites().requiresRemote()
+                                                || next.sites().synchronousSite() == SitePolicy.SynchronousSite.ANY),
+                                "a commit can then exist only in the primary's site, so the loss of that site can lose acknowledged writes"),
+                        when(
                                 next.leaseMargin().compareTo(now.leaseMargin()) < 0,
                                 "a smaller lease.margin leaves less time to stop the old primary before another node is promoted"),
                         when(
@@ -92,6 +100,14 @@ public record PolicyChange(ClusterView view, ClusterSettings next, boolean mayWr
                                 standbyShortage()
                                         + ": commits wait only for the standbys that have caught up, and a failover needs at least one"),
                         when(
+                                next.sites().requiresRemote()
+                                        && dataNodes()
+                                                        .map(view.state().layout()::siteOf)
+                                                        .distinct()
+                                                        .count()
+                                                == 2,
+                                "with data nodes in only two sites, commits wait after the loss of either site"),
+                        when(
                                 changesTiming() && !unmeasured.isEmpty(),
                                 "could not check the lease against the guard on " + Wording.list(unmeasured)
                                         + ": run 'clusterctl lease' when all nodes are up"))
@@ -109,11 +125,18 @@ public record PolicyChange(ClusterView view, ClusterSettings next, boolean mayWr
 
     /** Returns true if the change can block commits. Any other change stays possible while commits are blocked. */
     private boolean requiresMoreStandbys() {
-        return next.requiredStandbys() > current().requiredStandbys();
+        return next.requiredStandbys() > current().requiredStandbys()
+                || (next.sites().requiresRemote() && !current().sites().requiresRemote());
+    }
+
+    private List<String> missingSites() {
+        List<String> conflicts = new ArrayList<>(view.state().layout().conflictsWith(next.sites()));
+        conflicts.removeAll(view.state().layout().conflictsWith(current().sites()));
+        return conflicts;
     }
 
     private Optional<String> missingMembers() {
-        long standbys = view.dataMembersExcept(view.holder()).stream()
+        long standbys = view.promotableExcept(view.holder()).stream()
                         .filter(Member::mayAcknowledge)
                         .count()
                 - (view.holder().isEmpty() ? 1 : 0);
@@ -137,7 +160,7 @@ public record PolicyChange(ClusterView view, ClusterSettings next, boolean mayWr
     }
 
     private long readyStandbys() {
-        return view.dataMembersExcept(view.holder()).stream()
+        List<NodeId> ready = view.promotableExcept(view.holder()).stream()
                 .filter(Member::canBeSynchronous)
                 .map(Member::id)
                 .filter(view::streamsFromPrimary)
@@ -145,7 +168,12 @@ public record PolicyChange(ClusterView view, ClusterSettings next, boolean mayWr
                         || view.lagOf(node)
                                 .filter(lag -> lag <= StandbySelection.CAUGHT_UP_LAG_BYTES)
                                 .isPresent())
-                .count();
+                .toList();
+        boolean hasRemote = view.holder()
+                .filter(primary ->
+                        ready.stream().anyMatch(node -> view.state().layout().areRemote(primary, node)))
+                .isPresent();
+        return next.sites().requiresRemote() && !hasRemote ? 0 : ready.size();
     }
 
     private List<String> slowGuards() {
@@ -180,7 +208,7 @@ public record PolicyChange(ClusterView view, ClusterSettings next, boolean mayWr
     }
 
     private Stream<NodeId> dataNodes() {
-        return view.dataMembersExcept(Optional.empty()).stream().map(Member::id);
+        return view.promotableExcept(Optional.empty()).stream().map(Member::id);
     }
 
     /** Returns the node's last report, however old, because the speed of its guard is a property of its host. */

@@ -26,6 +26,11 @@ record Preference(ClusterView view, Candidacy candidacy) {
         if (Candidacy.usableSlots(view, chosen) > Candidacy.usableSlots(view, member.id())) {
             return chosen + " would be preferred: it has usable copies of more replication slots than " + member.id();
         }
+        int siteRank = Candidacy.siteRank(view.state(), chosen);
+        if (siteRank < Candidacy.siteRank(view.state(), member.id())) {
+            return chosen + " would be preferred: it is in "
+                    + (siteRank == 0 ? "the preferred site" : "the site of the last primary");
+        }
         int priority =
                 Objects.requireNonNull(view.state().members().get(chosen)).priority();
         String reason = priority > member.priority()

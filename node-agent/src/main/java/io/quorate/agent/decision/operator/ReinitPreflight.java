@@ -2,6 +2,7 @@ package io.quorate.agent.decision.operator;
 
 import static io.quorate.agent.decision.operator.ClusterConditions.when;
 
+import io.quorate.agent.decision.sync.SiteSelection;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.consensus.model.Durability;
@@ -68,7 +69,15 @@ public final class ReinitPreflight {
         boolean isStrict = server.view().state().settings().durability() == Durability.STRICT;
         int needed = server.view().state().settings().acknowledgements();
         return when(
-                isStrict && !isRewindRefused(server) && others(server).size() < needed,
+                isStrict
+                        && !isRewindRefused(server)
+                        && new SiteSelection(
+                                                server.view().state(),
+                                                server.view().holder().orElse(server.node()))
+                                        .usable(others(server).stream()
+                                                .map(Member::id)
+                                                .toList())
+                                < needed,
                 "writes would block until " + server.node()
                         + " is rebuilt (durability strict): use --last-copy to proceed anyway");
     }

@@ -2,6 +2,7 @@ package io.quorate.agent.decision.operator;
 
 import static io.quorate.agent.decision.operator.ClusterConditions.when;
 
+import io.quorate.agent.decision.SpareStandbys;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeState;
@@ -71,13 +72,13 @@ public final class RestartPreflight {
             return Optional.of("the current epoch is not established yet, and establishing it may need " + node);
         }
         SyncReplication sync = recorded.get();
-        if (!sync.members().containsKey(node)) {
+        if (!sync.members().containsKey(node) || SpareStandbys.canReplace(view, node)) {
             return Optional.empty();
         }
         List<NodeId> others = sync.members().keySet().stream()
                 .filter(other -> !other.equals(node) && view.streamsFromPrimary(other))
                 .toList();
-        int needed = sync.members().size() - sync.promises() + 1;
+        int needed = sync.copies();
         return when(
                 others.size() < needed,
                 "writes would block while " + node + " restarts: each commit needs " + needed + " of "

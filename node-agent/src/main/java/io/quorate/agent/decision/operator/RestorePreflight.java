@@ -76,7 +76,7 @@ public final class RestorePreflight {
                 .choice()
                 .chosen()
                 .map(promise -> promise.node() + " is about to be elected")
-                .or(() -> view.dataMembersExcept(Optional.empty()).stream()
+                .or(() -> view.promotableExcept(Optional.empty()).stream()
                         .filter(member -> !view.state().isInMaintenance(member.id()))
                         .flatMap(member -> view.fresh(member.id()).stream())
                         .filter(status -> status.dataDirectory() == DataDirectory.PRESENT

@@ -47,7 +47,7 @@ public final class SlotProtection {
         List<Evaluation> all = new ArrayList<>();
         for (Slot slot : onPrimary(view).slots()) {
             Map<NodeId, Slot> missingOn = new TreeMap<>();
-            for (Member standby : view.dataMembersExcept(view.primary())) {
+            for (Member standby : view.promotableExcept(view.primary())) {
                 boolean isDelayed = view.seen(standby.id())
                         .flatMap(seen -> seen.status().replayDelay())
                         .isPresent();
@@ -132,7 +132,7 @@ public final class SlotProtection {
 
     /** Returns the problems for the status. The primary itself reports lost slots, and other rules report absent standbys. */
     static Stream<Finding> problems(ClusterView view) {
-        if (view.dataMembersExcept(view.primary()).isEmpty()) {
+        if (view.promotableExcept(view.primary()).isEmpty()) {
             return Stream.empty();
         }
         List<Finding> findings = new ArrayList<>();

@@ -1,5 +1,6 @@
 package io.quorate.agent.decision.operator;
 
+import io.quorate.agent.decision.Candidacy;
 import io.quorate.agent.decision.CatchUpTime;
 import io.quorate.agent.decision.LossLimit;
 import io.quorate.agent.decision.Wording;
@@ -7,6 +8,7 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.consensus.command.ClusterCommand;
+import io.quorate.consensus.model.Layout;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
@@ -15,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /** Implements rule O01, which checks whether a switchover is possible now and selects its target. */
 public final class SwitchoverPreflight {
@@ -59,14 +62,34 @@ public final class SwitchoverPreflight {
      * Checks whether a switchover to the target is possible.
      *
      * @param target a cluster member, or empty to choose a standby: one that can catch up in time, then one with
-     *     usable copies of the replication slots, then by highest priority, then by least WAL to replay, then by name
+     *     usable copies of the replication slots, then by site, then by highest priority, then by least WAL to replay, then by name
      */
     public static Preflight check(ClusterView view, Optional<NodeId> target) {
         List<String> refusals = PRIMARY.refusals(view);
         if (!refusals.isEmpty()) {
             return new Preflight.Refused(refusals);
         }
-        return target.isPresent() ? checkTarget(Target.of(view, target.get())) : chooseBestTarget(view);
+        return target.isPresent()
+                ? checkTarget(Target.of(view, target.get()))
+                : chooseBestTarget(view, member -> true, "the cluster has no standby");
+    }
+
+    /** Checks a switchover to the best standby of a site, including its conflicts with other operations. */
+    public static Preflight checkSite(ClusterView view, String site) {
+        Layout layout = view.state().layout();
+        List<String> refusals = new ArrayList<>(PRIMARY.refusals(view));
+        view.primary()
+                .filter(primary -> layout.isInSite(primary, site))
+                .ifPresent(primary -> refusals.add("the primary " + primary + " is already in site " + site));
+        Preflight best = refusals.isEmpty()
+                ? chooseBestTarget(
+                        view,
+                        member -> layout.isInSite(member.id(), site),
+                        "site " + site + " has no standby that can be promoted")
+                : new Preflight.Refused(refusals);
+        return best instanceof Preflight.Ready ready
+                ? OperationConflicts.checkSwitchover(view, Optional.of(ready.to()))
+                : best;
     }
 
     /** Works like {@link #check} for a switchover that no operator is requesting now, which a pause forbids. */
@@ -88,8 +111,9 @@ public final class SwitchoverPreflight {
         return refusals.isEmpty() ? ready(target) : new Preflight.Refused(refusals);
     }
 
-    private static Preflight chooseBestTarget(ClusterView view) {
-        List<Target> standbys = view.dataMembersExcept(view.primary()).stream()
+    private static Preflight chooseBestTarget(ClusterView view, Predicate<Member> isWanted, String ifNone) {
+        List<Target> standbys = view.promotableExcept(view.primary()).stream()
+                .filter(isWanted)
                 .map(member -> new Target(view, member))
                 .toList();
         return standbys.stream()
@@ -98,7 +122,7 @@ public final class SwitchoverPreflight {
                 .map(SwitchoverPreflight::ready)
                 .orElseGet(() -> new Preflight.Refused(
                         standbys.isEmpty()
-                                ? List.of("the cluster has no standby")
+                                ? List.of(ifNone)
                                 : standbys.stream()
                                         .flatMap(target -> TARGET.refusals(target).stream())
                                         .toList()));
@@ -110,6 +134,7 @@ public final class SwitchoverPreflight {
                         CatchUpTime.obstacle(view, member.id()).isPresent())
                 .thenComparing(
                         member -> SlotProtection.obstacle(view, member.id()).isPresent())
+                .thenComparingInt(member -> Candidacy.siteRank(view.state(), member.id()))
                 .thenComparing(Member::priority, Comparator.reverseOrder())
                 .thenComparing(member -> CatchUpTime.of(view, member.id())
                         .map(CatchUpTime::bytesToReplay)
@@ -124,7 +149,8 @@ public final class SwitchoverPreflight {
                 view.state().lease().map(Lease::epoch).map(Object::toString).orElse("");
         List<String> findings = new ArrayList<>(List.of(
                 primary + " is the primary in epoch " + epoch,
-                target.node() + " streams from " + primary + ", "
+                target.node() + " streams from "
+                        + view.cascadesFrom(target.node()).orElse(primary) + ", "
                         + view.lagOf(target.node()).map(Object::toString).orElse("unknown")
                         + " bytes behind, priority " + target.member().priority()));
         CatchUpTime.obstacle(view, target.node())

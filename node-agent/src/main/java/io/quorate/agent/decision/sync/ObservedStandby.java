@@ -34,7 +34,46 @@ public record ObservedStandby(
         Duration notConnectedFor,
         Duration notProgressingFor,
         Duration caughtUpFor,
-        boolean waitsForSlowPrimary) {
+        boolean waitsForSlowPrimary,
+        Distance distance) {
+    /** Where the standby is, relative to the primary. */
+    public enum Distance {
+        /** The standby is not known to be in another site, or the policy ignores sites. */
+        LOCAL,
+        REMOTE,
+        /** The standby is remote, and its agent reports that it streams from the primary or is connecting. */
+        REMOTE_FOLLOWING
+    }
+
+    /** Creates the observation of a local standby. */
+    public ObservedStandby(
+            NodeId node,
+            Incarnation incarnation,
+            boolean isSynchronous,
+            boolean mustLeave,
+            boolean couldPromise,
+            boolean hasConfirmed,
+            Duration notConnectedFor,
+            Duration notProgressingFor,
+            Duration caughtUpFor,
+            boolean waitsForSlowPrimary) {
+        this(
+                node,
+                incarnation,
+                isSynchronous,
+                mustLeave,
+                couldPromise,
+                hasConfirmed,
+                notConnectedFor,
+                notProgressingFor,
+                caughtUpFor,
+                waitsForSlowPrimary,
+                Distance.LOCAL);
+    }
+
+    boolean isRemote() {
+        return distance != Distance.LOCAL;
+    }
 
     boolean isConnected() {
         return notConnectedFor.isZero();

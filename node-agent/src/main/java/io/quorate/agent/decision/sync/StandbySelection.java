@@ -5,6 +5,8 @@ import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -52,18 +54,26 @@ public final class StandbySelection {
      */
     public static final long CAUGHT_UP_LAG_BYTES = 16L << 20;
 
+    /** How long a standby in another site may take to connect. That needs about ten round trips. */
+    private static final Duration MAX_REMOTE_CONNECT_TIME = Duration.ofSeconds(5);
+
     private StandbySelection() {}
 
     /**
      * Returns the desired synchronous standbys for an established epoch. A synchronous standby stays until it
      * disconnects or stalls, and another standby is added after its probation period. Standbys on which no election
-     * could rely are used only if there are too few others, because any copy is better than none.
+     * could rely are used only if there are too few others, because any copy is better than none. The same goes
+     * for the copy in another site.
      */
     public static Map<NodeId, Incarnation> selectForEstablishedEpoch(
             Collection<ObservedStandby> standbys, int acknowledgements) {
         Predicate<ObservedStandby> counts =
                 standby -> standby.isSynchronous() ? staysSynchronous(standby) : isReady(standby);
         Map<NodeId, Incarnation> electable = select(standbys, counts.and(ObservedStandby::couldPromise));
+        Map<NodeId, Incarnation> remote = select(standbys, counts.and(ObservedStandby::isRemote));
+        if (Collections.disjoint(electable.keySet(), remote.keySet())) {
+            electable.putAll(remote);
+        }
         return electable.size() >= acknowledgements ? electable : select(standbys, counts);
     }
 
@@ -79,6 +89,9 @@ public final class StandbySelection {
     public static Optional<Map<NodeId, Incarnation>> selectAtStartup(
             Collection<ObservedStandby> standbys, Set<NodeId> expected, int acknowledgements, Duration waited) {
         Map<NodeId, Incarnation> confirmed = select(standbys, StandbySelection::isConfirming);
+        if (awaitsRemote(standbys, expected) && waited.compareTo(MAX_REMOTE_CONNECT_TIME) < 0) {
+            return Optional.empty();
+        }
         if (confirmed.size() >= acknowledgements) {
             return Optional.of(confirmed);
         }
@@ -103,6 +116,14 @@ public final class StandbySelection {
                 && !status.leavesSync();
     }
 
+    /** Returns true if only local standbys, which are always faster, have confirmed although a remote one is expected. */
+    private static boolean awaitsRemote(Collection<ObservedStandby> standbys, Set<NodeId> expected) {
+        List<ObservedStandby> remote =
+                standbys.stream().filter(ObservedStandby::isRemote).toList();
+        return remote.stream().anyMatch(standby -> expected.contains(standby.node()))
+                && remote.stream().noneMatch(StandbySelection::isConfirming);
+    }
+
     private static Set<NodeId> staying(Collection<ObservedStandby> standbys, Set<NodeId> expected) {
         Set<NodeId> staying = new TreeSet<>(expected);
         standbys.stream()
@@ -113,7 +134,10 @@ public final class StandbySelection {
     }
 
     private static boolean staysSynchronous(ObservedStandby standby) {
-        Duration absence = standby.waitsForSlowPrimary() ? MAX_WAIT_FOR_SLOW_PRIMARY : MAX_DISCONNECTED_TIME;
+        Duration reconnection = standby.distance() == ObservedStandby.Distance.REMOTE_FOLLOWING
+                ? MAX_REMOTE_CONNECT_TIME
+                : MAX_DISCONNECTED_TIME;
+        Duration absence = standby.waitsForSlowPrimary() ? MAX_WAIT_FOR_SLOW_PRIMARY : reconnection;
         Duration stall = standby.waitsForSlowPrimary() ? MAX_WAIT_FOR_SLOW_PRIMARY : MAX_STALL_TIME;
         return !standby.mustLeave()
                 && standby.notConnectedFor().compareTo(absence) < 0

@@ -57,8 +57,7 @@ public final class SyncPlan {
         return view.isVerified()
                 && view.established()
                         .filter(record -> isWithin(view.configured(), record))
-                        .filter(record ->
-                                record.isAlone() || view.isConfirmedBy(record.members(), requiredCopies(record)))
+                        .filter(record -> record.isAlone() || view.isConfirmedBy(record.members(), record.copies()))
                         .isPresent();
     }
 
@@ -157,21 +156,13 @@ public final class SyncPlan {
     private static boolean isWithin(SyncSet set, SyncReplication record) {
         return record.isAlone()
                 || set.equals(SyncSet.BLOCKED)
-                || (record.members().keySet().containsAll(set.standbys())
-                        && set.acknowledgements() >= requiredCopies(record));
-    }
-
-    /**
-     * Returns how many members of V must have each acknowledged write, so that any q members of V include one of them.
-     */
-    private static int requiredCopies(SyncReplication record) {
-        return record.members().size() - record.promises() + 1;
+                || (record.members().keySet().containsAll(set.standbys()) && set.acknowledgements() >= record.copies());
     }
 
     private static SyncStep widened(SyncReplication record, Map<NodeId, Incarnation> added, int acknowledgements) {
         Map<NodeId, Incarnation> members = new TreeMap<>(added);
         members.putAll(record.members());
-        int fewest = Math.min(acknowledgements, requiredCopies(record));
+        int fewest = Math.min(acknowledgements, record.copies());
         return new SyncStep.Record(members, SyncReplication.promisesFor(members.size(), fewest));
     }
 

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.decision.operator.ClusterOperations;
+import io.quorate.agent.decision.operator.Loss;
 import io.quorate.agent.http.MemberUrls;
 import io.quorate.agent.http.Site;
 import io.quorate.agent.observation.ClusterView;
@@ -63,6 +64,13 @@ final class NowDocument {
         json.putObject("commits")
                 .put("tone", Wording.word(durability.level()))
                 .put("words", "Durability is " + durability.mode() + ": " + durability.description() + ".");
+        ArrayNode losses = json.putArray("losses");
+        Loss.ofEach(model.view())
+                .forEach(loss -> losses.addObject()
+                        .put("lost", loss.subject())
+                        .put("automatic", loss.outcome().isAutomatic())
+                        .put("may_lose_writes", loss.mayLoseWrites())
+                        .put("detail", loss.detail()));
         backups(json.putObject("backups"), status);
         Epochs.write(json.putArray("epochs"), state, eventTimes);
         return json;
@@ -96,8 +104,11 @@ final class NowDocument {
                 .put(
                         "state",
                         status.map(reported -> Wording.word(reported.state())).orElse("unreachable"));
-        if (member.isData()) {
+        if (member.isPromotable()) {
             json.put("priority", member.priority());
+        }
+        if (!member.placement().site().isEmpty()) {
+            json.put("site", member.placement().site());
         }
         view.seen(member.id())
                 .flatMap(seen -> seen.status().httpUrl())

@@ -21,8 +21,11 @@ public record PageModel(ClusterView view, AnswerSource source) {
      * @param sourceFactory returns the description of the view's source, given whether the view is confirmed
      */
     public static PageModel of(ClusterView view, Function<Boolean, AnswerSource> sourceFactory) {
-        PageModel unconfirmed = new PageModel(view, sourceFactory.apply(false));
-        return unconfirmed.reachesMajority() ? new PageModel(view, sourceFactory.apply(true)) : unconfirmed;
+        AnswerSource source = sourceFactory.apply(false);
+        ClusterView visible =
+                new ClusterView(view.state().visibleTo(source.node()), view.statuses(), view.reachableWithin());
+        PageModel unconfirmed = new PageModel(visible, source);
+        return unconfirmed.reachesMajority() ? new PageModel(visible, sourceFactory.apply(true)) : unconfirmed;
     }
 
     ClusterState state() {
@@ -53,7 +56,7 @@ public record PageModel(ClusterView view, AnswerSource source) {
     }
 
     boolean reachesMajority() {
-        return 2 * unreachable().size() < state().members().size();
+        return state().layout().hasMajority(node -> node.equals(self()) || view.isReachable(node));
     }
 
     /** Returns true if this node reaches a majority and knows the Raft leader, so that its state is not stale. */

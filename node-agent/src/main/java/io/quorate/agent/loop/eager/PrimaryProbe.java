@@ -16,6 +16,9 @@ final class PrimaryProbe implements AutoCloseable {
     /** The timeout of a probe, and also the interval between probes. */
     private static final Duration TIMEOUT = Duration.ofMillis(250);
 
+    /** The timeout for a primary in another site. A probe takes two round trips. */
+    private static final Duration REMOTE_TIMEOUT = Duration.ofMillis(600);
+
     /** The number of consecutive probes that must fail. A single failure may be a lost packet. */
     private static final int UNANSWERED = 2;
 
@@ -34,13 +37,13 @@ final class PrimaryProbe implements AutoCloseable {
     }
 
     /** Starts another probe if one is due, and returns true if the most recent probes received no response. */
-    boolean isSilent(Upstream primary, long now) {
+    boolean isSilent(Upstream primary, boolean isRemote, long now) {
         boolean isDue = probedAt.isEmpty() || now - probedAt.getAsLong() >= TIMEOUT.toNanos();
         if (isDue && !isProbing && steps.isPresent()) {
             isProbing = true;
             probedAt = OptionalLong.of(now);
             thread.execute(() -> {
-                boolean isAnswered = steps.get().isResponding(primary, TIMEOUT);
+                boolean isAnswered = steps.get().isResponding(primary, isRemote ? REMOTE_TIMEOUT : TIMEOUT);
                 loop.execute(() -> onProbeFinished(isAnswered));
             });
         }

@@ -173,7 +173,8 @@ public final class SuspicionMonitor implements AutoCloseable {
         if (isHolderSilent
                 && server.filter(seen -> seen.process() == ServerProcess.IN_RECOVERY)
                         .isPresent()) {
-            return probe.isSilent(Upstream.of(state, others.get()), now);
+            Upstream primary = Upstream.of(state, others.get());
+            return probe.isSilent(primary, state.layout().areRemote(self, primary.node()), now);
         }
         probe.reset();
         return false;

@@ -114,7 +114,7 @@ public final class LiveSettings {
     private boolean writeUpstream(Upstream upstream, String name) throws IOException, OperationFailed {
         promise.requireAllowed(upstream);
         boolean isOtherEpoch = writeEpoch(upstream.epoch());
-        String slot = UpstreamConfig.slotOf(settings.node(), cluster.moves());
+        String slot = upstream.isStandby() ? "" : UpstreamConfig.slotOf(settings.node(), cluster.moves());
         String text = UpstreamConfig.streaming(slot, name, upstream, files.passwords());
         synchronized (this) {
             writer.writeChangedForThisRun(files.standbySlots(), "");

@@ -35,8 +35,9 @@ public final class SettingsRules {
     private static final int AGENT_SESSIONS = 3;
 
     private static final String DELAY = "recovery_min_apply_delay";
+    private static final String SENDERS = "max_wal_senders";
     private static final String SLOTS = "max_replication_slots";
-    /** The number of replication slots that the nodes use for each other. A cluster has at most seven voters. */
+    /** The number of replication slots that the nodes reserve for each other, unless they are more than seven. */
     public static final int OWN_SLOTS = 6;
 
     public static final String LOGICAL = "logical";
@@ -136,7 +137,12 @@ public final class SettingsRules {
                     "synchronous_commit cannot be lower than \"on\" for the whole server: a failover would lose acknowledged writes;"
                             + " set it only for a role or session that can tolerate the loss"));
         }
-        requireAtLeast(parameters, "max_wal_senders", standbys + SPARE_SENDERS, "the standbys", refusals);
+        requireAtLeast(
+                Map.of(SENDERS, parameters.getOrDefault(SENDERS, ManagedConfig.DEFAULT_SENDERS)),
+                SENDERS,
+                standbys + SPARE_SENDERS,
+                "the standbys",
+                refusals);
         requireAtLeast(parameters, "superuser_reserved_connections", AGENT_SESSIONS, "the agents", refusals);
         requireAtLeast(
                 parameters,
@@ -203,7 +209,7 @@ public final class SettingsRules {
                 SLOTS,
                 settings.slots().isEmpty()
                         ? standbys
-                        : OWN_SLOTS + settings.slots().size(),
+                        : Math.max(OWN_SLOTS, standbys) + settings.slots().size(),
                 "the nodes and the cluster-wide slots",
                 refusals);
         if (settings.hasLogicalSlots()

@@ -61,6 +61,12 @@ public final class UpstreamSwitch {
                 context.live().promise().replaceIfCorrupt(upstream.epoch());
             }
             context.live().promise().requireAllowed(upstream);
+            if (upstream.isStandby()
+                    && session.isTrue(
+                            "SELECT current_setting('sync_replication_slots', true) IS NOT DISTINCT FROM 'on'")) {
+                throw new OperationFailed("cannot stream from " + upstream.node()
+                        + " while failover slots are being synchronized with the primary");
+            }
             WalPosition end = position(deadline);
             CrossingRecord record = CrossingRecord.find(context, session, upstream, end, deadline);
             if (record.exists()) {

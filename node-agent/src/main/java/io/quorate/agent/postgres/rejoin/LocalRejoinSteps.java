@@ -14,10 +14,12 @@ import io.quorate.agent.postgres.lifecycle.UpstreamProbe;
 import io.quorate.agent.postgres.rewind.WalFiles;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.slots.StandbySlots;
+import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -53,6 +55,17 @@ public final class LocalRejoinSteps implements RejoinSteps {
         this.isPortClosed = isPortClosed;
         this.context = context;
         this.takeover = takeover;
+    }
+
+    @Override
+    public ActionResult<Void> releaseWal(Map<NodeId, Lsn> positions, Duration deadline) {
+        return Attempts.runAndCatch("advance the slots of cascaded standbys", deadline, limit -> {
+            try (ServerSession session = context.sessions().openQuickly(limit)) {
+                StandbySlots.advanceCascaded(
+                        session, positions, context.cluster().moves());
+            }
+            return ActionResult.done();
+        });
     }
 
     @Override

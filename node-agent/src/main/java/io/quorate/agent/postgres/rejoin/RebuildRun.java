@@ -10,11 +10,13 @@ import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.fetch.RestoreCommand;
 import io.quorate.agent.postgres.rejoin.RebuildRecord.Kind;
 import io.quorate.common.CloneOptions;
+import io.quorate.consensus.model.Layout;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -104,9 +106,12 @@ final class RebuildRun {
     }
 
     private List<Candidate> preferred() {
+        Layout layout = cluster.state().layout();
         return Stream.concat(
                         Stream.of(new Candidate(Kind.BACKUP, primary.node())),
                         CloneSources.standbys(cluster, self).stream().map(node -> new Candidate(Kind.STANDBY, node)))
+                .sorted(Comparator.comparing(candidate ->
+                        candidate.kind != Kind.STANDBY || !layout.isInSite(candidate.node, layout.siteOf(self))))
                 .filter(candidate -> !record.copied().contains(candidate.kind))
                 .toList();
     }

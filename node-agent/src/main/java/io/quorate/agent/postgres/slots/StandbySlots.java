@@ -49,6 +49,14 @@ public final class StandbySlots {
             + " FROM pg_replication_slots WHERE slot_name = ? AND restart_lsn IS NOT NULL"
             + " AND (SELECT count(*) FROM pg_replication_slots) < current_setting('max_replication_slots')::int";
 
+    private static final String DROP_WITH_FEEDBACK =
+            "SELECT pg_drop_replication_slot(slot_name)::text FROM pg_replication_slots"
+                    + " WHERE slot_name = ? AND NOT active AND COALESCE(xmin, catalog_xmin) IS NOT NULL"
+                    + " AND (SELECT redo_lsn FROM pg_control_checkpoint()) <= ?::pg_lsn";
+    private static final String ADVANCE_UNUSED =
+            "SELECT pg_replication_slot_advance(slot_name, ?::pg_lsn)::text FROM pg_replication_slots"
+                    + " WHERE slot_name = ? AND NOT active AND restart_lsn < ?::pg_lsn";
+
     private StandbySlots() {}
 
     /**
@@ -126,6 +134,22 @@ public final class StandbySlots {
             if (UpstreamConfig.isOurSlot(name) && fork.isPresent()) {
                 session.rows(ADVANCE, fork.get().toString(), name);
             }
+        }
+    }
+
+    /**
+     * Advances the unused slots of cascaded standbys. Such a slot keeps the last hot standby feedback, which would hold back
+     * vacuum, so it is created again as soon as the standby needs no WAL from before the last checkpoint.
+     */
+    public static void advanceCascaded(ServerSession session, Map<NodeId, Lsn> positions, MoveCounts moves)
+            throws SQLException {
+        for (Map.Entry<NodeId, Lsn> standby : positions.entrySet()) {
+            String slot = UpstreamConfig.slotOf(standby.getKey(), moves);
+            String position = standby.getValue().toString();
+            if (!session.rows(DROP_WITH_FEEDBACK, slot, position).isEmpty()) {
+                createMissing(session, Set.of(standby.getKey()), moves);
+            }
+            session.rows(ADVANCE_UNUSED, position, slot, position);
         }
     }
 

@@ -87,7 +87,7 @@ async function showOlder() {
 
 function draw() {
   document.querySelector('main').hidden = false;
-  for (const section of [problems, nodes, operations, lease, backups, restart, epochs]) show(byId(section.name), section(now, uptime()));
+  for (const section of [problems, nodes, operations, lease, losses, backups, restart, epochs]) show(byId(section.name), section(now, uptime()));
   for (const time of document.querySelectorAll('#list time[data-at]')) setText(time, ago(uptime() - time.dataset.at));
   drawVerdict();
   drawLease();

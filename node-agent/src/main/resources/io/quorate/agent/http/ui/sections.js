@@ -83,12 +83,25 @@ function nodes(now) {
   const tone = state => ['running', 'streaming'].includes(state) ? 'good'
     : ['stopped', 'fenced', 'unreachable'].includes(state) ? 'bad' : 'warn';
   const line = node => element('tr',
-    element('td', hasPage(node, now) ? element('a', {href: node.page}, node.name) : node.name, element('small', node.role)),
+    element('td', hasPage(node, now) ? element('a', {href: node.page}, node.name) : node.name,
+      element('small', node.site ? `${node.role}, ${node.site}` : node.role)),
     element('td', toned(tone(node.state), node.state.replace('_', ' ')), node.operation && element('small', node.operation)),
     [node.lag_bytes === undefined ? '–' : bytes(node.lag_bytes), node.timeline ?? '–', node.priority ?? '–']
       .map(value => element('td', value)));
   const headings = ['node', 'state', 'lag', 'timeline', 'priority'].map(title => element('th', title));
   return [heading('Nodes', now), element('table', element('tr', headings), now.nodes.map(line))];
+}
+
+function losses(now) {
+  const isHarmless = loss => loss.automatic && !loss.may_lose_writes;
+  const harmless = now.losses.filter(isHarmless).map(loss => loss.lost);
+  const line = loss => element('p', toned('warn', `Loss of ${loss.lost}:`), ` ${loss.detail}. `,
+    loss.may_lose_writes ? 'Acknowledged writes can be lost.' : 'No acknowledged write is lost.');
+  return now.losses.length > 0 && [
+    heading('Fault tolerance', now),
+    harmless.length > 0 && element('p', `The cluster survives the loss of any one of: ${harmless.join(', ')}.`),
+    now.losses.filter(loss => !isHarmless(loss)).map(line),
+  ];
 }
 
 function operations(now) {

@@ -1,0 +1,62 @@
+package io.quorate.agent.decision.operator;
+
+import io.quorate.agent.decision.CatchUpTime;
+import io.quorate.agent.observation.ClusterView;
+import io.quorate.common.LegacyText;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.SitePolicy;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Chooses the standby in the preferred site to which the primary returns after an automatic failover. */
+public final class Failback {
+    // The history stores these texts as part of the requester when an agent, not an operator, has chosen the primary.
+    public static final String FOR_FAILBACK = " (failback)";
+    public static final String FOR_FULL_DISK = " (out of disk space)";
+    public static final String FOR_NODE_STOP = "quorate-agent stop";
+
+    private Failback() {}
+
+    /** Returns the target if this node is the primary, and the switchover would neither wait nor lose a slot. */
+    public static Optional<NodeId> target(ClusterView view, NodeId self) {
+        SitePolicy policy = view.state().settings().sites();
+        if (policy.failbackAfter().isZero()
+                || !view.primary().equals(Optional.of(self))
+                || view.state().pause().blocksLeaseChanges()
+                || wasMovedOnRequest(view.state())
+                || !SlotProtection.warnings(view).isEmpty()
+                || !(SwitchoverPreflight.checkSite(view, policy.preferredSite()) instanceof Preflight.Ready ready)) {
+            return Optional.empty();
+        }
+        return Optional.of(ready.to())
+                .filter(node -> DiskSwitchover.isFit(view, node))
+                .filter(node -> CatchUpTime.obstacle(view, node)
+                        .or(() -> SlotProtection.obstacle(view, node))
+                        .isEmpty());
+    }
+
+    /** Returns true if an operator has chosen a primary outside the preferred site since that site last had the primary. */
+    private static boolean wasMovedOnRequest(ClusterState state) {
+        boolean wasRequested = false;
+        for (Promotion promotion : state.history()) {
+            wasRequested = !state.layout()
+                            .isInSite(
+                                    promotion.holder(), state.settings().sites().preferredSite())
+                    && (wasRequested || isRequested(promotion.reason()));
+        }
+        return wasRequested;
+    }
+
+    private static boolean isRequested(String reason) {
+        boolean isAgents = Stream.of(FOR_FAILBACK, FOR_FULL_DISK, FOR_NODE_STOP).anyMatch(reason::contains);
+        return switch (LegacyText.promotionCause(reason)) {
+            case FORCED_FAILOVER, RESTORE, UNKNOWN -> true;
+            case SWITCHOVER -> !isAgents;
+            // A switchover whose target is slow ends with an ordinary election.
+            case LEASE_RELEASED -> !isAgents && reason.contains(LegacyText.RELEASED_FOR_SWITCHOVER);
+            case BOOTSTRAP, ADOPTION, LEASE_EXPIRED, NO_LEASE_HOLDER, RESTART -> false;
+        };
+    }
+}
