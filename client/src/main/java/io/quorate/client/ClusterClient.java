@@ -26,6 +26,7 @@ import io.quorate.proto.v1.DecisionLog;
 import io.quorate.proto.v1.DeclareDownReply;
 import io.quorate.proto.v1.DeclareDownRequest;
 import io.quorate.proto.v1.DeclareDownServiceGrpc;
+import io.quorate.proto.v1.ExplainLossRequest;
 import io.quorate.proto.v1.ExplainNodeRequest;
 import io.quorate.proto.v1.FailoverRequest;
 import io.quorate.proto.v1.GetDecisionsRequest;
@@ -35,6 +36,7 @@ import io.quorate.proto.v1.GetPolicyHistoryRequest;
 import io.quorate.proto.v1.GetSettingsRequest;
 import io.quorate.proto.v1.InviteMemberReply;
 import io.quorate.proto.v1.InviteMemberRequest;
+import io.quorate.proto.v1.LossExplanation;
 import io.quorate.proto.v1.Member;
 import io.quorate.proto.v1.MoveMemberReply;
 import io.quorate.proto.v1.MoveMemberRequest;
@@ -216,6 +218,20 @@ public final class ClusterClient implements AutoCloseable {
                 NodeExplanation::getSource,
                 NodeExplanation::getReasonsCount);
         return queryBest(query, ExplainNodeRequest.newBuilder().setNode(node).build(), timeout);
+    }
+
+    /**
+     * Predicts what the simultaneous loss of the named nodes and sites would do.
+     *
+     * @return Done, Invalid for an unknown name, or Unreached
+     */
+    public Outcome<LossExplanation> explainLoss(List<String> names, Duration timeout) {
+        BestResponseQuery<ExplainLossRequest, LossExplanation> query = new BestResponseQuery<>(
+                ClusterServiceGrpc.getExplainLossMethod(),
+                LossExplanation::getSource,
+                answer -> answer.hasPrediction() ? 1 : 0);
+        return queryBest(
+                query, ExplainLossRequest.newBuilder().addAllNames(names).build(), timeout);
     }
 
     /**

@@ -15,7 +15,8 @@ record RestoreNode(String name, boolean isPrimary) {
     /** Chooses the node. The outcome is Unreached if a later status may name one. */
     static Outcome<RestoreNode> choose(ClusterStatus status, Optional<String> wanted) {
         List<MemberStatus> data = status.getMembersList().stream()
-                .filter(member -> member.getMember().getKind() != MemberKind.MEMBER_KIND_WITNESS)
+                .filter(member -> member.getMember().getKind() != MemberKind.MEMBER_KIND_WITNESS
+                        && !member.getMember().getNonVoting())
                 .toList();
         List<String> names = data.stream().map(RestoreNode::nameOf).toList();
         if (wanted.isPresent() && !names.contains(wanted.get())) {

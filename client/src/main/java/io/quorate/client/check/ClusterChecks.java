@@ -137,7 +137,8 @@ final class ClusterChecks {
 
     private static int standbys(ClusterStatus status) {
         long dataNodes = status.getMembersList().stream()
-                .filter(member -> member.getMember().getKind() == MemberKind.MEMBER_KIND_DATA)
+                .filter(member -> member.getMember().getKind() == MemberKind.MEMBER_KIND_DATA
+                        && !member.getMember().getNonVoting())
                 .count();
         return (int) Math.max(0, dataNodes - 1);
     }

@@ -27,6 +27,9 @@ public final class FormatWait {
     /** The first Raft log format for stopping the whole cluster. */
     public static final int PAUSE_FORMAT = 8;
 
+    /** The first Raft log format for sites, cascading standbys and non-voting replicas. */
+    public static final int SITES_FORMAT = 9;
+
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration SILENT_AGENT_TIMEOUT = Duration.ofSeconds(3);
@@ -73,6 +76,14 @@ public final class FormatWait {
         }
         invocation.restartClock();
         return new Outcome.Done<>(status);
+    }
+
+    /** Runs the command, after a wait for {@link #SITES_FORMAT} if it has options that an earlier agent would ignore. */
+    public static ExitCode ifSitesAreUsed(
+            boolean areUsed, Invocation invocation, ClusterClient client, Supplier<ExitCode> command) {
+        return areUsed
+                ? invocation.report(await(invocation, client, SITES_FORMAT), status -> command.get())
+                : command.get();
     }
 
     /** Returns why the cluster does not use {@link #RECONFIGURATION_FORMAT} yet, or empty if it does. */

@@ -3,6 +3,7 @@ package io.quorate.client.member;
 import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
 import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.FormatWait;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.NodeNameConverter;
 import io.quorate.client.invocation.Requester;
@@ -16,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -35,6 +37,7 @@ import picocli.CommandLine.Spec;
         },
         footer = {"  clusterctl member add n4 --host db4", "  clusterctl member add w1 --host db5 --witness"})
 final class MemberAddCommand implements Callable<Integer> {
+    private static final int DEFAULT_PRIORITY = 50;
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private final Invocation invocation;
@@ -66,7 +69,22 @@ final class MemberAddCommand implements Callable<Integer> {
             paramLabel = "0-100",
             description =
                     "Failover priority. Among standbys with the same WAL, the highest is promoted; 0 means never. Default: 50.")
-    private int priority = 50;
+    private @Nullable Integer priority;
+
+    @Option(names = "--site", paramLabel = "SITE", description = "Data center of the node.")
+    private String site = "";
+
+    @Option(
+            names = "--upstream",
+            paramLabel = "NODE",
+            converter = NodeNameConverter.class,
+            description = "Stream from this standby whenever it is available.")
+    private String upstream = "";
+
+    @Option(
+            names = "--non-voting",
+            description = "Add a read replica, which does not vote, is never promoted and never blocks a commit.")
+    private boolean isNonVoting;
 
     @Option(
             names = "--in-place-of",
@@ -103,7 +121,13 @@ final class MemberAddCommand implements Callable<Integer> {
             requireAddresses();
         }
         try (ClusterClient client = invocation.connect()) {
-            return (host.isEmpty() ? addConfigured(client) : addWithJoinToken(client)).number();
+            boolean hasPlacement = isNonVoting || !site.isEmpty() || !upstream.isEmpty();
+            return FormatWait.ifSitesAreUsed(
+                            hasPlacement,
+                            invocation,
+                            client,
+                            () -> host.isEmpty() ? addConfigured(client) : addWithJoinToken(client))
+                    .number();
         }
     }
 
@@ -189,7 +213,11 @@ final class MemberAddCommand implements Callable<Integer> {
                         .setRaftAddress(raftAddress)
                         .setApiAddress(apiAddress)
                         .setPostgresAddress(postgresAddress)
-                        .setPriority(priority))
+                        .setPriority(priority != null ? priority : isNonVoting ? 0 : DEFAULT_PRIORITY)
+                        .setNeverAcknowledges(isNonVoting)
+                        .setNonVoting(isNonVoting)
+                        .setSite(site)
+                        .setUpstream(upstream))
                 .setInPlaceOf(leaving)
                 .setRequestedBy(Requester.name())
                 .setDryRun(isDryRun)

@@ -3,6 +3,7 @@ package io.quorate.client.member;
 import io.quorate.client.ClusterClient;
 import io.quorate.client.invocation.Candidates;
 import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.FormatWait;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.NodeNameConverter;
 import io.quorate.client.invocation.Requester;
@@ -28,7 +29,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
-/** Changes a member's priority, its eligibility as a synchronous standby, or its maintenance mode. */
+/** Changes the attributes of a member. */
 @Command(
         name = "set",
         sortOptions = false,
@@ -64,6 +65,12 @@ final class MemberSetCommand implements Callable<Integer> {
             description = "Turn maintenance mode on (you manage PostgreSQL) or off (the agent manages it).")
     private @Nullable Switch maintenance;
 
+    @Option(names = "--site", paramLabel = "SITE", description = "Data center of the node, or none.")
+    private @Nullable String site;
+
+    @ArgGroup
+    private final UpstreamOptions streaming = new UpstreamOptions();
+
     @Option(
             names = "--few-standbys",
             description = "Proceed even if too few standbys remain for writes (durability strict) or for a failover.")
@@ -94,6 +101,19 @@ final class MemberSetCommand implements Callable<Integer> {
 
         @Option(names = "--no-sync", description = "Never use the node as a synchronous standby.")
         private boolean neverAcknowledges;
+    }
+
+    /** The options that control from which node the standby streams. */
+    static final class UpstreamOptions {
+        @Option(
+                names = "--upstream",
+                paramLabel = "NODE",
+                converter = NodeNameConverter.class,
+                description = "Stream from this standby whenever it is available.")
+        private String upstream = "";
+
+        @Option(names = "--no-upstream", description = "Always stream from the primary.")
+        private boolean isDirect;
     }
 
     /** The completion candidates for {@code --maintenance}. */
@@ -128,18 +148,22 @@ final class MemberSetCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         ChangeMemberRequest request = request();
-        if (!request.hasPriority() && !request.hasMayAcknowledge() && !request.hasMaintenance()) {
+        boolean changesPlacement = request.hasSite() || request.hasUpstream();
+        if (!changesPlacement && !request.hasPriority() && !request.hasMayAcknowledge() && !request.hasMaintenance()) {
             throw new ParameterException(
                     spec.commandLine(),
                     "no change specified for '" + node
-                            + "': expected --priority, --no-failover, --sync, --no-sync or --maintenance");
+                            + "': expected --priority, --no-failover, --sync, --no-sync, --site, --upstream, --no-upstream or --maintenance");
         }
         Timeouts waiting = Timeouts.of(invocation.timeout(TIMEOUT));
         try (ClusterClient client = invocation.connect()) {
-            return invocation
-                    .report(
-                            client.changeMember(request, invocation.atLeast(COMMAND_TIMEOUT)),
-                            member -> changed(client, member, waiting))
+            return FormatWait.ifSitesAreUsed(
+                            changesPlacement,
+                            invocation,
+                            client,
+                            () -> invocation.report(
+                                    client.changeMember(request, invocation.atLeast(COMMAND_TIMEOUT)),
+                                    member -> changed(client, member, waiting)))
                     .number();
         }
     }
@@ -160,6 +184,12 @@ final class MemberSetCommand implements Callable<Integer> {
         }
         if (maintenance != null) {
             request.setMaintenance(maintenance == Switch.ON);
+        }
+        if (site != null) {
+            request.setSite(site.equals("none") ? "" : site);
+        }
+        if (streaming.isDirect || !streaming.upstream.isEmpty()) {
+            request.setUpstream(streaming.upstream);
         }
         return request.build();
     }

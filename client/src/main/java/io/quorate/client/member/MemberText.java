@@ -1,5 +1,6 @@
 package io.quorate.client.member;
 
+import io.quorate.client.output.DisplayNames;
 import io.quorate.client.output.JsonText;
 import io.quorate.client.output.TextTable;
 import io.quorate.common.CloneOptions;
@@ -44,6 +45,10 @@ public final class MemberText {
      */
     public static String set(Member member, boolean isDryRun, Optional<String> missing) {
         String name = member.getName();
+        String site = "site: " + orNone(member.getSite());
+        if (member.getKind() == MemberKind.MEMBER_KIND_WITNESS) {
+            return name + " is a witness; " + site + (isDryRun ? "\nnothing was changed\n" : "\n");
+        }
         StringBuilder lines = new StringBuilder(name)
                 .append(isDryRun ? " would have" : " has")
                 .append(" priority ")
@@ -53,6 +58,12 @@ public final class MemberText {
                         member.getNeverAcknowledges()
                                 ? "; it is never a synchronous standby\n"
                                 : "; it can be a synchronous standby\n");
+        if (!member.getSite().isEmpty() || !member.getUpstream().isEmpty()) {
+            lines.append(site)
+                    .append("; upstream: ")
+                    .append(orNone(member.getUpstream()))
+                    .append('\n');
+        }
         if (member.getMaintenanceAsked()) {
             lines.append(missing.map(
                             what -> "not in maintenance yet: " + what
@@ -73,6 +84,7 @@ public final class MemberText {
             fields.field("priority", member.getPriority());
             fields.field("may_acknowledge", !member.getNeverAcknowledges());
             fields.field("maintenance", member.getMaintenanceAsked());
+            placement(fields, member);
             fields.text("missing", missing);
             fields.field("changed", !isDryRun);
         }));
@@ -81,12 +93,22 @@ public final class MemberText {
     /** Returns the recorded members as a table. */
     public static String list(ClusterStatus status) {
         TextTable table = new TextTable(
-                List.of("NAME", "KIND", "PRIORITY", "SYNC", "MAINTENANCE", "RAFT", "API", "POSTGRES"),
+                List.of(
+                        "NAME",
+                        "KIND",
+                        "PRIORITY",
+                        "SYNC",
+                        "MAINTENANCE",
+                        "RAFT",
+                        "API",
+                        "POSTGRES",
+                        "SITE",
+                        "UPSTREAM"),
                 Set.of("PRIORITY"));
         status.getMembersList()
                 .forEach(seen -> table.add(Stream.of(
                                 seen.getMember().getName(),
-                                kind(seen),
+                                seen.getMember().getNonVoting() ? "non-voting" : kind(seen),
                                 isWitness(seen)
                                         ? NONE
                                         : String.valueOf(seen.getMember().getPriority()),
@@ -94,7 +116,9 @@ public final class MemberText {
                                 isWitness(seen) ? NONE : maintenance(seen),
                                 seen.getMember().getRaftAddress(),
                                 seen.getMember().getApiAddress(),
-                                isWitness(seen) ? NONE : seen.getMember().getPostgresAddress())
+                                isWitness(seen) ? NONE : seen.getMember().getPostgresAddress(),
+                                orNone(seen.getMember().getSite()),
+                                orNone(seen.getMember().getUpstream()))
                         .map(TextTable.Cell::new)
                         .toList()));
         return table.render();
@@ -119,6 +143,17 @@ public final class MemberText {
         fields.field("raft", member.getRaftAddress());
         fields.field("api", member.getApiAddress());
         fields.field("postgres", member.getPostgresAddress());
+        placement(fields, member);
+    }
+
+    private static void placement(JsonText fields, Member member) throws IOException {
+        fields.field("site", DisplayNames.orNull(member.getSite()));
+        fields.field("upstream", DisplayNames.orNull(member.getUpstream()));
+        fields.field("voter", !member.getNonVoting());
+    }
+
+    private static String orNone(String name) {
+        return name.isEmpty() ? NONE : name;
     }
 
     private static boolean isWitness(MemberStatus seen) {

@@ -81,6 +81,8 @@ public final class UnmetConditions {
                         otherPrimaries,
                         missingSynchronousStandby(),
                         syncChange(),
+                        withProblem(ProblemCode.NO_REMOTE_STANDBY)
+                                .map(node -> "the commits on " + node + " do not reach another site"),
                         standbysBehind(),
                         withProblem(ProblemCode.RAFT_LOG_BEHIND)
                                 .map(node -> node + " has not caught up with the Raft log"),
@@ -103,6 +105,7 @@ public final class UnmetConditions {
         return status.getMembersList().stream()
                 .filter(member -> MemberView.of(member).isIn(MemberState.STREAMING)
                         && !member.getMember().getNeverAcknowledges()
+                        && !member.getLeftAsynchronous()
                         && !member.getMember().getMaintenanceAsked()
                         && !synchronous.contains(member.getMember().getName())
                         && (synchronous.isEmpty() || isElectable(member)))
@@ -115,7 +118,7 @@ public final class UnmetConditions {
                 && member.getStatus().getNotElectable().isEmpty();
     }
 
-    /** Reports a running change of the synchronous standbys, after which every standby has to reconnect. */
+    /** Reports a running change of the synchronous standbys, after which standbys have to reconnect. */
     private Stream<String> syncChange() {
         return status.getMembersList().stream()
                 .filter(member -> member.getMember().getName().equals(status.getPrimary()))

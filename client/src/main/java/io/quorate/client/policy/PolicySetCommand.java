@@ -50,7 +50,7 @@ final class PolicySetCommand implements Callable<Integer> {
             arity = "1..*",
             paramLabel = "NAME=VALUE",
             description =
-                    "New value of durability, acknowledgements, max_lag_on_failover, eager_failover, lease.duration, lease.margin or lease.renewal_interval.")
+                    "New value of durability, acknowledgements, max_lag_on_failover, eager_failover, lease.duration, lease.margin, lease.renewal_interval, synchronous_site, preferred_site or failback_after.")
     private List<String> assignments = new ArrayList<>();
 
     @Option(

@@ -157,5 +157,8 @@ final class PolicyText {
         json.field("lease_duration_ms", policy.getLeaseDurationMs());
         json.field("lease_margin_ms", policy.getLeaseMarginMs());
         json.field("lease_renewal_interval_ms", policy.getRenewalIntervalMs());
+        json.field("synchronous_site", PolicyValues.synchronousSite(policy));
+        json.field("preferred_site", DisplayNames.orNull(policy.getPreferredSite()));
+        json.field("failback_after_ms", policy.getFailbackAfterMs());
     }
 }

@@ -2,6 +2,7 @@ package io.quorate.client.primary;
 
 import io.quorate.client.ClusterClient;
 import io.quorate.client.invocation.ConfirmationOptions;
+import io.quorate.client.invocation.FormatWait;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.NodeNameConverter;
 import io.quorate.client.invocation.Requester;
@@ -10,10 +11,12 @@ import io.quorate.client.schedule.AtOption;
 import io.quorate.proto.v1.ScheduledTask;
 import io.quorate.proto.v1.SwitchoverRequest;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** Moves the primary role to another node, with the cooperation of the old primary. */
@@ -42,6 +45,9 @@ public final class SwitchoverCommand implements Callable<Integer> {
             description = "Node to promote. Default: the best standby.")
     private String target = "";
 
+    @Option(names = "--to-site", paramLabel = "SITE", description = "Promote the best standby of this site.")
+    private @Nullable String site;
+
     @Mixin
     private final SlotLossOption slotLoss = new SlotLossOption();
 
@@ -57,6 +63,11 @@ public final class SwitchoverCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        if (site != null && (site.isEmpty() || at.isGiven() || !target.isEmpty())) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--to-site requires the name of a site, and cannot be combined with --to or --at");
+        }
         if (at.isGiven()) {
             slotLoss.rejectForSchedule(spec.commandLine());
             ScheduledTask task = ScheduledTask.newBuilder()
@@ -67,6 +78,7 @@ public final class SwitchoverCommand implements Callable<Integer> {
         }
         SwitchoverRequest request = SwitchoverRequest.newBuilder()
                 .setTo(target)
+                .setToSite(site == null ? "" : site)
                 .setDryRun(steps.isDryRun())
                 .setAcceptSlotLoss(slotLoss.isGiven())
                 .setRequestedBy(Requester.name())
@@ -74,14 +86,19 @@ public final class SwitchoverCommand implements Callable<Integer> {
         try (ClusterClient client = invocation.connect()) {
             PrimaryChangeRunner run =
                     new PrimaryChangeRunner(invocation, client, new SwitchoverText("switchover", steps.isDryRun()));
-            return run.confirmed(spec.commandLine(), steps, this::question)
-                    .orElseGet(() -> run.follow((phases, timeout) -> client.switchover(request, phases, timeout)))
+            return FormatWait.ifSitesAreUsed(
+                            site != null,
+                            invocation,
+                            client,
+                            () -> run.confirmed(spec.commandLine(), steps, this::question)
+                                    .orElseGet(() -> run.follow(
+                                            (phases, timeout) -> client.switchover(request, phases, timeout))))
                     .number();
         }
     }
 
     private String question(String cluster, String primary) {
         return "Switch over cluster " + cluster + " from " + primary + " to "
-                + (target.isEmpty() ? "its best standby" : target) + "?";
+                + (target.isEmpty() ? "its best standby" : target) + (site == null ? "" : " in site " + site) + "?";
     }
 }

@@ -118,6 +118,12 @@ public record ConnectionUri(Optional<String> database, Optional<String> user, bo
             parameters.add("loadBalanceHosts=true");
         } else {
             parameters.add("targetServerType=primary");
+            // The hosts share one connectTimeout, so a lost first host would leave a remote primary only 1 ms in every
+            // attempt.
+            if (status.getMembersList().stream()
+                    .anyMatch(member -> !member.getMember().getSite().isEmpty())) {
+                parameters.add("loadBalanceHosts=true");
+            }
         }
         user.ifPresent(name -> parameters.add("user=" + encoded(name)));
         parameters.add("connectTimeout=" + connectSeconds);

@@ -1,13 +1,17 @@
 package io.quorate.client.status;
 
 import io.quorate.client.ClusterClient;
+import io.quorate.client.Outcome;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.TimeOfDay;
+import io.quorate.client.output.JsonText;
 import io.quorate.proto.v1.DecisionLog;
+import io.quorate.proto.v1.LossExplanation;
 import io.quorate.proto.v1.NodeExplanation;
 import io.quorate.proto.v1.NumberedDecision;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -27,9 +31,10 @@ import picocli.CommandLine.Spec;
         description = {
             "Show which rule made a decision, and on which facts.",
             "Without an argument, explain how the current primary was chosen. With an event number, explain that decision.",
-            "With why-not NODE, show whether the node would be promoted if the primary failed now, and if not, why."
+            "With why-not NODE, show whether the node would be promoted if the primary failed now, and if not, why.",
+            "With loss and the names of nodes or sites, show what would happen if they were all lost now."
         },
-        footer = {"  clusterctl explain", "  clusterctl explain why-not n3"})
+        footer = {"  clusterctl explain", "  clusterctl explain why-not n3", "  clusterctl explain loss n1 n3"})
 public final class ExplainCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final String WHY_NOT = "why-not";
@@ -39,11 +44,19 @@ public final class ExplainCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Parameters(index = "0", arity = "0..1", paramLabel = "EVENT|why-not", description = "An event number, or why-not.")
+    @Parameters(
+            index = "0",
+            arity = "0..1",
+            paramLabel = "EVENT|why-not|loss",
+            description = "An event number, why-not or loss.")
     private @Nullable String subject;
 
-    @Parameters(index = "1", arity = "0..1", paramLabel = "NODE", description = "The node to explain, with why-not.")
-    private @Nullable String node;
+    @Parameters(
+            index = "1..*",
+            arity = "0..*",
+            paramLabel = "NODE",
+            description = "The node to explain, or the lost nodes and sites.")
+    private List<String> names = new ArrayList<>();
 
     public ExplainCommand(Invocation invocation) {
         this.invocation = invocation;
@@ -51,6 +64,13 @@ public final class ExplainCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        if ("loss".equals(subject)) {
+            return explainLoss().number();
+        }
+        if (names.size() > 1) {
+            throw usageError("unexpected argument '" + names.get(1) + "'");
+        }
+        String node = names.isEmpty() ? null : names.get(0);
         boolean isAboutNode = WHY_NOT.equals(subject);
         if (isAboutNode != (node != null)) {
             throw usageError(isAboutNode ? "why-not requires a node name" : "unexpected argument '" + node + "'");
@@ -63,6 +83,29 @@ public final class ExplainCommand implements Callable<Integer> {
                     : invocation.report(client.explain(node, timeout), this::printResult);
             return code.number();
         }
+    }
+
+    private ExitCode explainLoss() {
+        if (names.isEmpty()) {
+            throw usageError("loss requires the names of nodes or sites");
+        }
+        try (ClusterClient client = invocation.connect()) {
+            return invocation.report(
+                    client.explainLoss(names, invocation.timeout(TIMEOUT))
+                            .then(
+                                    answer -> answer.hasPrediction()
+                                            ? new Outcome.Done<>(answer)
+                                            : new Outcome.Refused<LossExplanation>(
+                                                    "no prediction is possible while the cluster has no established primary: see 'clusterctl status'")),
+                    this::printResult);
+        }
+    }
+
+    private ExitCode printResult(LossExplanation answer) {
+        invocation.result(
+                () -> JsonText.of(json -> json.object(fields -> LossText.write(fields, answer.getPrediction()))),
+                () -> LossText.line(answer.getPrediction()) + "\n");
+        return invocation.confirmed(answer.getSource(), "the prediction may be out of date");
     }
 
     private ExitCode printResult(NodeExplanation explanation) {
@@ -93,7 +136,7 @@ public final class ExplainCommand implements Callable<Integer> {
 
     private long number(String text) {
         if (!text.matches("[1-9][0-9]{0,17}")) {
-            throw usageError("invalid value \"" + text + "\" for EVENT: expected an event number or " + WHY_NOT);
+            throw usageError("invalid value \"" + text + "\" for EVENT: expected an event number, loss or " + WHY_NOT);
         }
         return Long.parseLong(text);
     }

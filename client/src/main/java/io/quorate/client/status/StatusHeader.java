@@ -39,6 +39,7 @@ final class StatusHeader {
             lines.append('\n');
         }
         lines.append(lease(status)).append('\n');
+        lines.append(LossText.summary(status.getLossesList(), style));
         Optional<BackupState> backups = BackupState.of(status);
         if (backups.isPresent()) {
             lines.append(backups(backups.get()));

@@ -11,6 +11,7 @@ import io.quorate.common.status.NodeRemarks;
 import io.quorate.common.status.ProblemList;
 import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.LossPrediction;
 import io.quorate.proto.v1.MemberStatus;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.Problem;
@@ -54,7 +55,16 @@ public final class StatusJson {
         writeLease(json, status);
         json.array("members", members -> {
             for (MemberStatus member : status.getMembersList()) {
-                members.object(fields -> writeMember(fields, MemberView.of(member), member.getStatus()));
+                members.object(fields -> {
+                    writeMember(fields, MemberView.of(member), member.getStatus());
+                    fields.field("site", DisplayNames.orNull(member.getMember().getSite()));
+                    fields.field("voter", !member.getMember().getNonVoting());
+                });
+            }
+        });
+        json.array("losses", losses -> {
+            for (LossPrediction loss : status.getLossesList()) {
+                losses.object(fields -> LossText.write(fields, loss));
             }
         });
         writeSwitchover(json, status);

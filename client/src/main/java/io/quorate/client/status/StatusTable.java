@@ -14,7 +14,9 @@ import io.quorate.common.status.OperationMessages;
 import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ClusterHistory;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.MemberStatus;
 import io.quorate.proto.v1.StatusSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -46,7 +48,7 @@ public final class StatusTable {
                 status.getMembersList().stream().map(MemberView::of).toList();
         return width.fit(new StatusHeader(style).render(status))
                 + "\n"
-                + table(members)
+                + table(status)
                 + operations(status)
                 + width.fit(operationsInProgress(members) + new ProblemText(style).render(status));
     }
@@ -73,16 +75,29 @@ public final class StatusTable {
         return width.fit(header.summaryLine(status) + "\n" + header.writableLine(status) + "\n" + change
                         + new ProblemText(style).render(status))
                 + "\n"
-                + table(members)
+                + table(status)
                 + operations(status)
                 + width.fit(operationsInProgress(members) + "\n" + header.details(status)
                         + epochs.map(known -> HistoryText.lastEpochs(known, style))
                                 .orElse(""));
     }
 
-    private String table(List<MemberView> members) {
-        TextTable table = new TextTable(HEADINGS, Set.of("TL", "LSN", "LAG"));
-        members.forEach(member -> table.add(row(member)));
+    private String table(ClusterStatus status) {
+        boolean hasSites = status.getMembersList().stream()
+                .anyMatch(member -> !member.getMember().getSite().isEmpty());
+        List<String> headings = new ArrayList<>(HEADINGS);
+        if (hasSites) {
+            headings.add("SITE");
+        }
+        TextTable table = new TextTable(headings, Set.of("TL", "LSN", "LAG"));
+        for (MemberStatus member : status.getMembersList()) {
+            List<Cell> cells = new ArrayList<>(row(MemberView.of(member)));
+            String site = member.getMember().getSite();
+            if (hasSites) {
+                cells.add(new Cell(site.isEmpty() ? UNKNOWN : site));
+            }
+            table.add(cells);
+        }
         return table.render();
     }
 

@@ -261,7 +261,7 @@ class MemberCommandsTest {
                         .build()));
 
         assertThat(run("member", "list").out().replaceAll(" +", " "))
-                .startsWith("NAME KIND PRIORITY SYNC MAINTENANCE RAFT API POSTGRES\n")
+                .startsWith("NAME KIND PRIORITY SYNC MAINTENANCE RAFT API POSTGRES SITE UPSTREAM\n")
                 .contains("n3 data 0 yes asked");
         assertThat(run("-o", "json", "member", "list").out()).contains("\"maintenance\": \"asked\"");
     }
