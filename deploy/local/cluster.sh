@@ -100,10 +100,10 @@ is_cluster() {
 # Reads what `up` has recorded of the cluster in `dir`.
 load_cluster() {
     local key value
-    nodes='' witness='' priorities='' eager='' port_base='' owner='' adopted='' binaries='' java_home=''
+    nodes='' witness='' priorities='' eager='' sites='' port_base='' owner='' adopted='' binaries='' java_home=''
     while IFS='=' read -r key value; do
         case $key in
-            nodes | witness | priorities | eager | port_base | owner | adopted | binaries | java_home) printf -v "$key" %s "$value" ;;
+            nodes | witness | priorities | eager | sites | port_base | owner | adopted | binaries | java_home) printf -v "$key" %s "$value" ;;
         esac
     done <"$dir/$cluster_file"
     [[ $nodes && $port_base && $owner ]] ||

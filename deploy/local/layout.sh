@@ -92,6 +92,7 @@ record_cluster() {
         printf '%s\n' "port_base=$port_base" "owner=$owner" "adopted=$adopted"
         printf '%s\n' "binaries=$binaries" "java_home=$java_home"
         [[ -z ${eager:-} ]] || printf '%s\n' "eager=$eager"
+        [[ -z ${sites:-} ]] || printf '%s\n' "sites=$sites"
     } >"$dir/$cluster_file.new"
     mv "$dir/$cluster_file.new" "$dir/$cluster_file"
 }
@@ -154,6 +155,14 @@ make_secrets() {
     fi
 }
 
+# Prints the site for the node's entry among the peers, if the cluster has sites.
+site_of() {
+    local number=${1#n} site=east
+    ((number > nodes / 2)) || site=west
+    ((number < nodes)) || site=third
+    [[ -z ${sites:-} ]] || printf ', site: %s' "$site"
+}
+
 # Nodes are given a priority as NAME=NUMBER, separated by blanks. Prints what this node's entry among the peers says about it.
 priority_of() {
     local each
@@ -166,7 +175,7 @@ peer_yaml() {
     local postgres=
     is_witness "$1" || postgres=", postgres: \"127.0.0.1:$(postgres_port "$1")\""
     printf '  - {name: %s, raft: "127.0.0.1:%s", api: "127.0.0.1:%s"%s%s}\n' \
-        "$1" "$(raft_port "$1")" "$(api_port "$1")" "$postgres" "$(priority_of "$1")"
+        "$1" "$(raft_port "$1")" "$(api_port "$1")" "$postgres" "$(priority_of "$1")$(site_of "$1")"
 }
 
 agent_yaml() {

@@ -81,6 +81,8 @@ parts_by_subject() {
     prepare='ensure haproxy prometheus' slow_part routing HttpIT,PgBouncerIT,PgBouncerSetupIT,ConnectionStringsIT,HookIT
     needs_root=yes prepare='ensure keepalived' test_part "applications with the drivers of Debian 13" deploy ApplicationsIT
     prepare='ensure prometheus chromium' slow_part monitoring AlertsIT,PageIT,OddPageIT,ExplainIT,ClusterctlIT
+    needs_root=yes prepare='ensure vde-switch vde-wirefilter' slow_part sites SitesIT
+    slow_part "read replicas" ReadReplicaIT
     slow_part "logical consumers" SubscriberIT
     prepare='ensure haproxy' test_part "logical consumers with PostgreSQL 17" deploy DebeziumIT -Dpostgres.version=17
     slow_part "agent upgrades" RollingUpgradeIT
@@ -143,6 +145,9 @@ model_and_simulation_parts() {
     test_part "the model: policy changes" consensus PolicyModelIT
     test_part "the model: lost WAL" consensus LossModelIT
     test_part "the model: pause" consensus PauseModelIT
+    test_part "the model: sites" consensus SitesModelIT
+    part "simulation: sites" -pl node-agent -am -Pcomputing -DskipITs -Dtest=SitesSimulationTest -Dsurefire.failIfNoSpecifiedTests=false \
+        -Dsites.runs=5000
     test_part "simulation: fixed seeds and seeded bugs" node-agent SimulationIT,PolicySimulationIT,SeededBugsIT -Pcomputing
     test_part "simulation: random faults" "${ranges[@]}" -Dsimulation.minutes=20 "$record-lives.tsv"
     test_part "simulation: suspicions" "${ranges[@]}" -Dsimulation.minutes=10 -Dsimulation.eager=true "$record-eager-lives.tsv"
@@ -157,6 +162,8 @@ long_parts() {
     done
     part "endurance on real nodes" -Pendurance -pl deploy -am -Dendurance.record="$project_root/target/endurance-$commit.txt"
     container_part "endurance with random faults" SoakIT
+    needs_root=yes prepare='ensure vde-switch vde-wirefilter' test_part "endurance with long round trips" deploy 'SitesIT#long_round*' \
+        -Dsites.seconds=1200
     test_part "endurance with a random operator" deploy RandomOperatorIT -Doperator.minutes=60
     for class in LargeRejoinIT LargeCatchUpIT LargeRebuildIT LargeUpgradeIT; do
         test_part "10 GB trial $class" deploy "$class" -Dlarge.megabytes=10240

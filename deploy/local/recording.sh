@@ -82,7 +82,7 @@ launcher_options() {
 # root runs this, like that of any cluster.
 make_recording_cluster() {
     local cluster=$dir
-    dir=$cluster/recording nodes=1 witness='' priorities='' eager='' adopted='' cluster_name=recording
+    dir=$cluster/recording nodes=1 witness='' priorities='' eager='' sites='' adopted='' cluster_name=recording
     if [[ $(id -u) -eq 0 ]]; then
         (umask 022 && mkdir "$dir")
     else

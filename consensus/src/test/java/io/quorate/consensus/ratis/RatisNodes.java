@@ -121,13 +121,26 @@ public final class RatisNodes implements LogsUnderTest {
      * address.
      */
     String startNew(NodeId node, int incarnation) throws LogStartException {
+        return startNew(node, incarnation, false);
+    }
+
+    String startNew(NodeId node, int incarnation, boolean isListener) throws LogStartException {
         int port = Optional.ofNullable(settings.get(node))
                 .map(RatisSettings::listenPort)
                 .orElseGet(FreePorts::next);
         Path directory = root.resolve(cluster).resolve(node.name() + "." + incarnation);
         settings.put(
                 node,
-                RatisSettings.of(cluster, node, incarnation, directory, "127.0.0.1", port, List.of())
+                RatisSettings.of(
+                                cluster,
+                                node,
+                                incarnation,
+                                directory,
+                                "127.0.0.1",
+                                port,
+                                isListener
+                                        ? List.of(new RaftVoter(node, incarnation, "127.0.0.1:" + port, true))
+                                        : List.of())
                         .withTuning(tuning));
         start(node);
         return "127.0.0.1:" + port;

@@ -12,10 +12,13 @@ import static org.awaitility.Awaitility.await;
 
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.Evidence;
+import io.quorate.consensus.log.LogHealth;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Member;
+import io.quorate.consensus.model.MemberKind;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Placement;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -74,6 +77,41 @@ class VoterChangesIT {
         nodes.stop(WITNESS);
         nodes.stop(NODE_B);
         nodes.awaitEqualStates(nodes.apply(RENEWAL));
+    }
+
+    @Test
+    void a_read_replica_receives_the_log_and_counts_in_no_majority() throws Exception {
+        nodes.apply(new ClusterCommand.UseFormat(ClusterCommand.SITES_FORMAT));
+        Member replica = new Member(
+                NODE_C,
+                MemberKind.DATA,
+                nodes.startNew(NODE_C, 2, true),
+                "c:1",
+                "c:2",
+                0,
+                2,
+                false,
+                false,
+                0,
+                new Placement("", Optional.empty(), false));
+        nodes.awaitEqualStates(nodes.apply(add(replica)));
+        await().atMost(RatisNodes.TIMEOUT).until(() -> nodes.log(NODE_C).isVoter(replica));
+
+        // A follower that is not a voter would shut down when it misses its leader.
+        nodes.isolate(NODE_C);
+        nodes.stop(NODE_B);
+        nodes.apply(RENEWAL);
+        await().during(Duration.ofSeconds(2)).until(() -> nodes.log(NODE_C).health() instanceof LogHealth.Healthy);
+        nodes.heal();
+        nodes.restart(NODE_C);
+        nodes.awaitEqualStates(nodes.apply(RENEWAL));
+
+        lead(NODE_A);
+        nodes.stop(WITNESS);
+        assertThat(nodes.propose(NODE_A, RENEWAL).isApplied()).isFalse();
+        nodes.start(NODE_B);
+        nodes.apply(new ClusterCommand.RemoveMember(NODE_C, "ops"));
+        await().atMost(RatisNodes.TIMEOUT).until(() -> !nodes.log(NODE_A).isVoter(replica));
     }
 
     @Test

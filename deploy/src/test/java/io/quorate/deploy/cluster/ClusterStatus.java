@@ -41,6 +41,18 @@ record ClusterStatus(JsonNode json) {
         return role(node).equals("standby") && state(node).equals("streaming");
     }
 
+    boolean streamsFrom(String node, String upstream) {
+        return isStreaming(node) && member(node).path("upstream").asText().equals(upstream);
+    }
+
+    /** Returns the prediction for the loss of a site. */
+    JsonNode lossOf(String site) {
+        return stream(json.path("losses"))
+                .filter(loss -> loss.path("site").asText().equals(site))
+                .findFirst()
+                .orElse(MissingNode.getInstance());
+    }
+
     /** Returns the recorded synchronous standbys, or empty while the lease holder's epoch is not established. */
     Optional<List<String>> established() {
         JsonNode sync = json.path("sync");

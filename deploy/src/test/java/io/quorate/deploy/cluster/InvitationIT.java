@@ -134,13 +134,13 @@ class InvitationIT {
         hosts.await("the remaining three nodes are healthy", CLUSTER_TIMEOUT, now -> now.isHealthy(2));
     }
 
-    private static void joins(FreshHosts hosts, String host, String line) {
+    static void joins(FreshHosts hosts, String host, String line) {
         ProgramRun joined = hosts.type(host, line);
         assertThat(joined.exitCode()).as(joined.output()).isZero();
         hosts.startService(host);
     }
 
-    private static List<String> joinCommands(ProgramRun run) {
+    static List<String> joinCommands(ProgramRun run) {
         return run.stdout()
                 .lines()
                 .filter(line -> line.startsWith("quorate-agent join "))

@@ -19,7 +19,7 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * A cluster of three packaged agents and real PostgreSQL servers, each node in its own network namespace (see
+ * A cluster of packaged agents and real PostgreSQL servers, each node in its own network namespace (see
  * {@link NodeNetwork}). The directories have the layout of {@code deploy/local/up}, whose supervisor runs the agents.
  * Closing the cluster stops all its processes and deletes its files.
  */
@@ -38,6 +38,8 @@ final class NetworkedCluster implements AutoCloseable {
 
     private final UnpackedPrograms programs;
     private final AgentHome home;
+    private final ClusterShape shape;
+    private final Map<String, String> sites;
     private final String login;
     private final Path binaries = LocalCluster.postgresPrograms();
     private final Runnable onExit = this::removeOnExit;
@@ -45,7 +47,11 @@ final class NetworkedCluster implements AutoCloseable {
     final NodeNetwork network;
     final String password;
 
-    private NetworkedCluster(UnpackedPrograms programs, NodeNetwork network) throws IOException {
+    private NetworkedCluster(
+            UnpackedPrograms programs, NodeNetwork network, ClusterShape shape, Map<String, String> sites)
+            throws IOException {
+        this.shape = shape;
+        this.sites = sites;
         this.programs = programs;
         this.network = network;
         this.home = programs.home(0);
@@ -66,11 +72,18 @@ final class NetworkedCluster implements AutoCloseable {
      * @param isEager true to create the cluster with eager failover
      */
     static NetworkedCluster up(boolean isEager) throws IOException {
+        return up(new ClusterShape(NAMES.size(), false, Map.of(), isEager), Map.of(), 0, 0);
+    }
+
+    /** Creates and starts a cluster with the given site for each node. See {@link NodeNetwork#divide} for the times. */
+    static NetworkedCluster up(ClusterShape shape, Map<String, String> sites, int roundTrip, int jitter)
+            throws IOException {
         UnpackedPrograms programs = UnpackedPrograms.ofThisRun();
-        NodeNetwork network = NodeNetwork.of(NAMES);
-        NetworkedCluster cluster = new NetworkedCluster(programs, network);
+        NodeNetwork network = NodeNetwork.of(shape.names());
+        NetworkedCluster cluster = new NetworkedCluster(programs, network, shape, sites);
         try {
-            cluster.bootstrap(isEager);
+            network.divide(sites, roundTrip, jitter, cluster.home.directory());
+            cluster.bootstrap(shape.isEager());
             return cluster;
         } catch (IOException | RuntimeException | Error e) {
             cluster.close();
@@ -80,7 +93,7 @@ final class NetworkedCluster implements AutoCloseable {
 
     /** Returns a JDBC URL that connects clients on this machine to the writable server. */
     String jdbcUrl() {
-        return url(NAMES) + "&targetServerType=primary&socketTimeout=3";
+        return url(shape.dataNames()) + "&targetServerType=primary&socketTimeout=3";
     }
 
     /** Returns a JDBC URL for the node's server, regardless of its role, with the given socket timeout. */
@@ -94,7 +107,7 @@ final class NetworkedCluster implements AutoCloseable {
     }
 
     List<String> namesExcept(String name) {
-        return NAMES.stream().filter(each -> !each.equals(name)).toList();
+        return shape.names().stream().filter(each -> !each.equals(name)).toList();
     }
 
     ClusterStatus status() {
@@ -102,6 +115,11 @@ final class NetworkedCluster implements AutoCloseable {
     }
 
     ClusterStatus awaitHealthy() {
+        if (!sites.isEmpty()) {
+            awaitThat("the cluster responds", LocalCluster.STARTUP_TIMEOUT, () -> status().isQuorum());
+            ask("wait", "--for", "healthy", "--timeout", "3min");
+            return status();
+        }
         return await(
                 "one primary and two streaming standbys", LocalCluster.STARTUP_TIMEOUT, now -> now.isHealthy(STANDBYS));
     }
@@ -124,7 +142,7 @@ final class NetworkedCluster implements AutoCloseable {
     /** Returns the status and the last lines of every log, for use in a failure message. */
     String describe() {
         StringBuilder text = new StringBuilder(clusterctl("status").output());
-        for (String name : NAMES) {
+        for (String name : shape.names()) {
             text.append(LocalCluster.end(node(name).resolve("log/agent.log")));
             text.append(LocalCluster.end(node(name).resolve("state/postgres/log/postgresql.log")));
         }
@@ -135,13 +153,13 @@ final class NetworkedCluster implements AutoCloseable {
         Files.createSymbolicLink(home.directory().resolve("dist"), programs.programs());
         Files.copy(LocalCluster.SCRIPTS.resolve("supervise"), home.directory().resolve("supervise"));
         Path bootstrapMarker = Files.createFile(home.directory().resolve("founding"));
-        for (String name : NAMES) {
+        for (String name : shape.names()) {
             String directories = node(name) + "/log " + node(name) + "/lease";
             succeed(ServerAccount.command(List.of("sh", "-c", "umask 077 && mkdir -p " + directories)));
             Files.writeString(
                     node(name).resolve("quorate-agent.yaml"), yaml(name) + (isEager ? "eager_failover: true\n" : ""));
         }
-        NAMES.forEach(this::start);
+        shape.names().forEach(this::start);
         awaitHealthy();
         Files.delete(bootstrapMarker);
     }
@@ -152,10 +170,17 @@ final class NetworkedCluster implements AutoCloseable {
         text.append("raft_directory: " + node(name).resolve("raft") + "\n");
         text.append("lease_directory: " + node(name).resolve("lease") + "\n");
         text.append("secrets_directory: " + home.secrets() + "\npeers:\n");
-        for (String peer : NAMES) {
+        for (String peer : shape.names()) {
             text.append(String.format(
-                    "  - {name: %s, raft: \"%s\", api: \"%s\", postgres: \"%s\"}%n",
-                    peer, address(peer, RAFT), address(peer, API), address(peer, POSTGRES)));
+                    "  - {name: %s, raft: \"%s\", api: \"%s\"%s%s}%n",
+                    peer,
+                    address(peer, RAFT),
+                    address(peer, API),
+                    shape.dataNames().contains(peer) ? ", postgres: \"" + address(peer, POSTGRES) + "\"" : "",
+                    sites.containsKey(peer) ? ", site: " + sites.get(peer) : ""));
+        }
+        if (!shape.dataNames().contains(name)) {
+            return text + "kind: witness\n";
         }
         return text
                 + "primary_crash:\n  min_failover_interval: 0s\nlisten:\n  http: 0.0.0.0:8008\npostgres:\n  listen: 0.0.0.0:5432\n  data: "
@@ -201,7 +226,7 @@ final class NetworkedCluster implements AutoCloseable {
 
     /** Makes the first host of the connection strings the primary of a healthy cluster. */
     String awaitFirstAsPrimary() {
-        String first = NAMES.get(0);
+        String first = shape.names().get(0);
         if (!awaitHealthy().primary().orElseThrow().equals(first)) {
             ask("switchover", "--yes", "--to", first);
             awaitHealthy();
@@ -267,7 +292,7 @@ final class NetworkedCluster implements AutoCloseable {
     }
 
     private ProgramRun clusterctl(String... arguments) {
-        return InProcessClusterctl.run(home.directory(), addresses(NAMES, API), arguments);
+        return InProcessClusterctl.run(home.directory(), addresses(shape.names(), API), arguments);
     }
 
     private String url(List<String> names) {
@@ -305,7 +330,7 @@ final class NetworkedCluster implements AutoCloseable {
     }
 
     private void remove() throws IOException {
-        NAMES.forEach(this::stop);
+        shape.names().forEach(this::stop);
         network.close();
         LocalCluster.remove(home.directory());
     }

@@ -1,11 +1,14 @@
 package io.quorate.deploy.cluster;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
@@ -40,6 +43,8 @@ final class NodeNetwork implements AutoCloseable {
 
     private final boolean isIpv6;
     private final Map<String, Integer> renumbered = new ConcurrentHashMap<>();
+
+    private final Map<String, String> sites = new TreeMap<>();
 
     private NodeNetwork(List<String> nodes, boolean isIpv6) {
         this.isIpv6 = isIpv6;
@@ -154,10 +159,59 @@ final class NodeNetwork implements AutoCloseable {
         return subnet + (OWN_HOST + 1);
     }
 
+    /**
+     * Moves the nodes of each site to a bridge of their own, behind a link with a delay. It uses VDE, because not every kernel
+     * has netem. {@link #partitionBetween} then accepts the names of sites.
+     *
+     * @param roundTrip the mean round trip between two sites in milliseconds, which crosses four such links
+     * @param jitter the largest deviation from that mean
+     */
+    void divide(Map<String, String> siteByNode, int roundTrip, int jitter, Path folder) {
+        sites.putAll(siteByNode);
+        String script = """
+        cd "$3" && exec </dev/null >"$1.log" 2>&1
+        ip link add "$1-lan" up type bridge
+        ip tuntap add "$1-wan" mode tap && ip link set "$1-wan" master "$1-lan" up
+        ip tuntap add "$1" mode tap && ip link set "$1" master bridge up
+        vde_switch --daemon --hub --tap "$1-wan" --sock "$3/$1.vde"
+        setsid -f sh -c 'sleep infinity | wirefilter -v "$0.vde:tap://$1" -d "$2"' "$3/$1" "$1" "$2"
+        """;
+        for (String site : new TreeSet<>(sites.values())) {
+            run(on(
+                            SWITCH,
+                            List.of(
+                                    "sh",
+                                    "-ec",
+                                    script,
+                                    "sh",
+                                    site,
+                                    roundTrip / 4 + "+" + jitter / 4,
+                                    folder.toString())))
+                    .checkedOutput();
+        }
+        heal();
+    }
+
+    /** Returns how many bytes the site has received from outside. */
+    long bytesInto(String site) {
+        return Long.parseLong(run(on(SWITCH, List.of("cat", "/sys/class/net/" + site + "/statistics/tx_bytes")))
+                .checkedOutput()
+                .strip());
+    }
+
     /** Heals all partitions. It is safe to call this method if there are none. */
     void heal() {
+        new TreeSet<>(sites.values()).forEach(site -> isolate(site, "off"));
         for (String node : nodes) {
-            ip("-n", namespace(SWITCH), "link", "set", node, ATTACHED_TO, BRIDGE, "up");
+            ip(
+                    "-n",
+                    namespace(SWITCH),
+                    "link",
+                    "set",
+                    node,
+                    ATTACHED_TO,
+                    sites.containsKey(node) ? sites.get(node) + "-lan" : BRIDGE,
+                    "up");
             ip("-n", namespace(node), "neigh", "flush", "dev", "eth0", "nud", "permanent");
             isolate(node, "off");
         }
@@ -201,6 +255,7 @@ final class NodeNetwork implements AutoCloseable {
             });
             tryIp("netns", "del", namespace(node));
         }
+        pids(SWITCH).forEach(pid -> NodeProcesses.signal("KILL", pid));
         tryIp("link", "del", id);
         tryIp("netns", "del", namespace(SWITCH));
         String left =

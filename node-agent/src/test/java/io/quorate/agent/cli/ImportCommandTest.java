@@ -70,7 +70,10 @@ class ImportCommandTest {
                 root.resolve("pg2.yml"), other.formatted("pg2", "10.0.0.1:5434", "failover_priority: 2"));
         Path third = Files.writeString(
                 root.resolve("pg3.yml"),
-                other.formatted("pg3", "10.0.0.3:5432", "nofailover: true, nosync: true, noloadbalance: true"));
+                other.formatted(
+                        "pg3",
+                        "10.0.0.3:5432",
+                        "nofailover: true, nosync: true, noloadbalance: true, replicatefrom: PG2"));
         assertThat(run(
                         "import",
                         patroni.toString(),
@@ -85,7 +88,7 @@ class ImportCommandTest {
                 .content()
                 .contains(
                         "{name: pg2, raft: \"10.0.0.1:7410\", api: \"10.0.0.1:7411\", postgres: \"10.0.0.1:5434\", priority: 51}",
-                        "postgres: \"10.0.0.9:5432\", priority: 0, sync: false, load_balance: false}");
+                        "postgres: \"10.0.0.9:5432\", priority: 0, sync: false, upstream: pg2, load_balance: false}");
         assertThat(out.toString())
                 .contains("created " + output, " --config " + output)
                 .doesNotContain("cluster: batman");

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.consensus.manual.ReferencePage;
 import io.quorate.consensus.model.ClusterSettings;
+import io.quorate.consensus.model.SitePolicy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +39,10 @@ class ConfigurationReferenceTest {
 
     @Test
     void every_setting_that_the_raft_log_records_is_marked_as_fixed() {
-        assertThat(CLUSTER_SETTINGS).hasSameSizeAs(ClusterSettings.class.getRecordComponents());
+        // The policy for sites is not part of the file.
+        assertThat(ClusterSettings.class.getRecordComponents())
+                .filteredOn(component -> component.getType() != SitePolicy.class)
+                .hasSameSizeAs(CLUSTER_SETTINGS);
     }
 
     @Test
@@ -82,7 +86,8 @@ class ConfigurationReferenceTest {
     }
 
     private static String change(String path, Setting<?> setting) {
-        if (setting.equals(PeerSettings.PRIORITY) || setting.equals(PeerSettings.SYNC)) {
+        if (List.of(PeerSettings.PRIORITY, PeerSettings.SYNC, PeerSettings.SITE, PeerSettings.UPSTREAM)
+                .contains(setting)) {
             return "with `clusterctl member set`";
         } else if (setting.equals(PeerSettings.LOAD_BALANCE)) {
             return "edit the file of that node, and reload its agent";

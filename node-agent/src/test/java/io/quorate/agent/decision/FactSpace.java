@@ -90,7 +90,9 @@ final class FactSpace {
         void visit(List<FactSet> others, Consumer<NodeFacts> visitor) {
             List<Renewal> renewals = standing.isMine() ? List.of(Renewal.values()) : List.of(Renewal.NOT_DUE);
             boolean hasReceiver = server == Server.STANDBY || server == Server.REFUSING;
-            List<Receiver> receivers = hasReceiver ? List.of(Receiver.values()) : List.of(Receiver.CUT);
+            List<Receiver> receivers = hasReceiver
+                    ? List.of(Receiver.CUT, Receiver.AT_PRIMARY, Receiver.ELSEWHERE)
+                    : List.of(Receiver.CUT);
             for (FactSet facts : others) {
                 for (Renewal renewal : renewals) {
                     for (Receiver receiver : receivers) {
@@ -108,7 +110,21 @@ final class FactSpace {
             visitEager(visitor);
             visitCrashed(renewals, visitor);
             visitPort(visitor);
+            visitCascading(others, visitor);
             visitPaused(others, visitor);
+        }
+
+        /** Visits a standby that serves clients and must move between the primary and its upstream. */
+        private void visitCascading(List<FactSet> others, Consumer<NodeFacts> visitor) {
+            if (server == Server.STANDBY) {
+                others.stream()
+                        .filter(facts -> facts.has(Fact.PRIMARY_RECORDED))
+                        .forEach(facts -> visitor.accept(with(
+                                Renewal.NOT_DUE,
+                                Receiver.MUST_MOVE,
+                                Lineage.IN_LINE,
+                                facts.with(Fact.ADMITS_CLIENTS, true))));
+            }
         }
 
         /** Visits a stopped cluster, and a node that is finishing a request in a pause. */

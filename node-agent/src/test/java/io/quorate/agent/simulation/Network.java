@@ -1,7 +1,9 @@
 package io.quorate.agent.simulation;
 
+import io.quorate.consensus.model.Layout;
 import io.quorate.consensus.model.NodeId;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 
 /** Simulates which nodes can reach each other, and with what latency. A cut affects only one direction of a link. */
@@ -10,6 +12,9 @@ final class Network {
     private final Dice dice;
     private final Set<Link> cuts = new HashSet<>();
     private double slowest = 4;
+    private Layout sites = Layout.of(List.of());
+    private long betweenSites;
+    private long messages;
 
     Network(Events events, Dice dice) {
         this.events = events;
@@ -35,6 +40,15 @@ final class Network {
      */
     void slowDown(double millis) {
         slowest = millis;
+    }
+
+    void setRoundTripBetweenSites(Layout layout, int millis) {
+        sites = layout;
+        betweenSites = millis * Dice.MS / 2;
+    }
+
+    long messages() {
+        return messages;
     }
 
     boolean isOpen(NodeId from, NodeId to) {
@@ -65,7 +79,8 @@ final class Network {
             return before;
         }
         long delay = from.equals(to) ? 0 : dice.usuallyMillis(0.2, slowest);
-        long at = Math.max(before, events.now() + delay);
+        messages++;
+        long at = Math.max(before, events.now() + delay + (sites.areRemote(from, to) ? betweenSites : 0));
         events.after(at - events.now(), () -> {
             if (isOpen(from, to)) {
                 arrival.run();

@@ -65,6 +65,11 @@ public final class OperationNotes implements Parts {
     }
 
     @Override
+    public boolean hasSites() {
+        return like.hasSites();
+    }
+
+    @Override
     public boolean isEager() {
         return like.isEager();
     }

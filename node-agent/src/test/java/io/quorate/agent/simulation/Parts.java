@@ -26,6 +26,14 @@ import java.util.stream.Stream;
 interface Parts {
     Parts REAL = new Parts() {};
 
+    /** The real agents in a {@link SiteProfile}. */
+    Parts SITES = new Parts() {
+        @Override
+        public boolean hasSites() {
+            return true;
+        }
+    };
+
     /**
      * Uses the real components with the latest format, in which an agent that is restarted gracefully keeps its lease
      * for longer.
@@ -300,5 +308,9 @@ interface Parts {
 
     default StatusSink statuses(Host host, StatusSink real) {
         return real;
+    }
+
+    default boolean hasSites() {
+        return false;
     }
 }

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -34,6 +35,7 @@ final class RaftGroup {
     private final List<ProposalOutcome> outcomes = new ArrayList<>();
     private final List<Entry> pending = new ArrayList<>();
     private Optional<NodeId> leader = Optional.empty();
+    private Set<NodeId> listeners = Set.of();
     private long term;
     private long leaderless;
     private long electionDue;
@@ -74,6 +76,10 @@ final class RaftGroup {
     /** Returns the latest committed state, whether or not any member has learned of it. */
     ClusterState newest() {
         return states.get(states.size() - 1).state();
+    }
+
+    void setListeners(Set<NodeId> nodes) {
+        listeners = nodes;
     }
 
     void onCommit(Consumer<ClusterCommand> listener) {
@@ -234,10 +240,10 @@ final class RaftGroup {
     /** Returns true if the node is up and can reach a majority of running members, including itself. */
     private boolean hasMajority(NodeId node) {
         long reached = members.values().stream()
-                .filter(RaftMember::isUp)
+                .filter(member -> member.isUp() && !listeners.contains(member.id()))
                 .filter(member -> network.isOpenBothWays(node, member.id()))
                 .count();
-        return member(node).isUp() && reached * 2 > members.size();
+        return member(node).isUp() && !listeners.contains(node) && reached * 2 > members.size() - listeners.size();
     }
 
     RaftMember member(NodeId node) {

@@ -8,6 +8,7 @@ import io.quorate.agent.fencing.SteppedFence;
 import io.quorate.agent.loop.NodeParts;
 import io.quorate.agent.loop.StatusSink;
 import io.quorate.agent.loop.SteppedLoop;
+import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.observation.FlushedWal;
 import io.quorate.agent.observation.NodeStatus;
@@ -136,6 +137,13 @@ public final class SimAgent {
         Future<?> unused = loop.submit(ServerRequest.REINIT);
     }
 
+    /** Returns what this agent would answer to a status request. */
+    ClusterView view() {
+        Map<NodeId, SeenStatus> all = new HashMap<>(new Sink().others());
+        status.ifPresent(own -> all.put(host.id(), new SeenStatus(own, Duration.ZERO)));
+        return new ClusterView(world.newest(), all, SeenStatus.FRESH);
+    }
+
     Optional<NodeStatus> status() {
         return status;
     }
@@ -200,8 +208,9 @@ public final class SimAgent {
         if (host.areReportsLost()) {
             return;
         }
-        status.ifPresent(
-                own -> world.hosts().stream().filter(other -> other != host).forEach(other -> send(own, other)));
+        status.ifPresent(own -> world.hosts().stream()
+                .filter(other -> other != host && world.layout().exchangeStatus(host.id(), other.id()))
+                .forEach(other -> send(own, other)));
     }
 
     private void send(NodeStatus own, Host other) {

@@ -33,6 +33,7 @@ final class SimPostgres {
     private boolean isHung;
     private boolean writesHang;
     private boolean isStreamSlow;
+    private boolean isReceiverFrozen;
     private boolean isReplayPaused;
 
     // State of a standby.
@@ -263,6 +264,11 @@ final class SimPostgres {
         isStreamSlow = isSlow;
     }
 
+    /** Makes the WAL receiver stop reading, although it stays connected. */
+    void freezeReceiver() {
+        isReceiverFrozen = true;
+    }
+
     void pauseReplay(boolean isPaused) {
         isReplayPaused = isPaused;
     }
@@ -309,7 +315,7 @@ final class SimPostgres {
 
     /** Connects to the upstream if possible and receives its WAL. Repeats for as long as the process runs. */
     private void receive() {
-        if (process == ServerProcess.IN_RECOVERY) {
+        if (process == ServerProcess.IN_RECOVERY && !isReceiverFrozen) {
             Optional<SimPostgres> primary = upstream.flatMap(world::postgres).filter(this::canStream);
             if (primary.isPresent()) {
                 receiveFrom(primary.get());
@@ -349,7 +355,9 @@ final class SimPostgres {
     }
 
     private boolean canStream(SimPostgres primary) {
-        return primary.process == ServerProcess.PRIMARY
+        boolean isCascading = primary.process == ServerProcess.IN_RECOVERY
+                && world.layout().placementOf(node).upstream().equals(upstream);
+        return (primary.process == ServerProcess.PRIMARY || isCascading)
                 && primary.simProcess.isRunning()
                 && world.network().isOpenBothWays(node, primary.node)
                 && disk.wal.isPrefixOf(primary.disk.flushedWal())

@@ -59,11 +59,11 @@ final class SimulationRun {
         ClusterProfile drawn = ClusterProfile.of(dice.split());
         boolean startsEager = parts.isEager() && (parts.policyMode() == PolicyMode.UNCHANGED || dice.happens(0.35));
         ClusterProfile sort = startsEager ? drawn.eager() : drawn;
-        this.world = new World(seed, sort, parts);
+        this.world = parts.hasSites() ? SiteProfile.draw(seed, sort.machines(), parts) : new World(seed, sort, parts);
         this.clients = new Clients(world, dice.split());
         this.consumer = new LogicalConsumer(world);
         this.nemesis = new Nemesis(world);
-        this.plan = new FaultPlan(dice.split(), sort.nodes(), parts.faults(), parts.isEager());
+        this.plan = new FaultPlan(dice.split(), world.hosts().size(), parts.faults(), parts.isEager());
     }
 
     /** Runs a simulation with the faults drawn from the seed. */
@@ -219,6 +219,9 @@ final class SimulationRun {
             return false;
         }
         NodeId serving = primary.get().node;
+        if (world.parts().hasSites()) {
+            return SiteProfile.isSettled(world, serving);
+        }
         boolean isFollowed = world.others(serving).stream()
                 .allMatch(standby -> standby.isStreaming() && standby.upstream().equals(Optional.of(serving)));
         long electable = state.members().values().stream()

@@ -4,6 +4,7 @@ import io.quorate.agent.simulation.ClusterProfile.Machines;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.FoundCluster;
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Layout;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.MemberKind;
 import io.quorate.consensus.model.NodeId;
@@ -14,6 +15,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 /** A simulated cluster and its environment. It runs on one thread and is fully determined by one seed. */
 final class World {
@@ -34,6 +37,7 @@ final class World {
     private final PolicyCoverage coverage = new PolicyCoverage(this);
     private final WalLoss walLoss = new WalLoss(this);
     private final Checks check;
+    private final Layout layout;
     private final Map<NodeId, Long> hangingSince = new TreeMap<>();
     private long number = 1;
     private final Machines machines;
@@ -41,6 +45,11 @@ final class World {
     private Consumer<String> listener = line -> {};
 
     World(long seed, ClusterProfile sort, Parts parts) {
+        this(seed, sort, parts, UnaryOperator.identity());
+    }
+
+    /** Creates a cluster whose members are changed by the given function, for example to give them sites. */
+    World(long seed, ClusterProfile sort, Parts parts, UnaryOperator<Member> placing) {
         this.dice = new Dice(seed);
         this.parts = parts;
         this.machines = sort.machines();
@@ -53,9 +62,14 @@ final class World {
             NodeId id = new NodeId("n" + (i + 1));
             boolean isLast = i == sort.nodes() - 1;
             MemberKind kind = isLast && sort.hasWitness() ? MemberKind.WITNESS : MemberKind.DATA;
-            members.add(new Member(
-                    id, kind, id + ":1", id + ":2", id + ":3", sort.priorities().get(i), 1));
+            members.add(placing.apply(new Member(
+                    id, kind, id + ":1", id + ":2", id + ":3", sort.priorities().get(i), 1)));
         }
+        this.layout = Layout.of(members);
+        raft.setListeners(members.stream()
+                .filter(member -> !member.isVoter())
+                .map(Member::id)
+                .collect(Collectors.toSet()));
         this.bootstrapCommand = new FoundCluster("simulated", members, sort.settings());
         for (Member member : members) {
             double rate = 1 + dice.between(-DRIFT, DRIFT) / 2;
@@ -72,6 +86,10 @@ final class World {
                 .filter(host -> !host.isWitness() && host != one)
                 .map(Host::postgres)
                 .toList();
+    }
+
+    Layout layout() {
+        return layout;
     }
 
     Events events() {

@@ -153,7 +153,8 @@ class SeveralFilesTest {
 
         List<String> differences = of(
                         patroni(1, first, ""),
-                        patroni(2, second, "tags: {replicatefrom: n3}").replace(":8008", ":8009"))
+                        patroni(2, second, "tags: {nostream: true, replicatefrom: n3}")
+                                .replace(":8008", ":8009"))
                 .differences();
 
         assertThat(differences)
@@ -166,8 +167,8 @@ class SeveralFilesTest {
                         "postgresql.pg_hba: n1 has list 1 (length 1), n2 has list 2 (length 2, with 'host all bi 10.1.0.0/16 md5')",
                         "postgresql.recovery_conf.recovery_min_apply_delay: n1 has no value, n2 has '1h'",
                         "restapi.listen: n1 has '10.0.0.1:8008', n2 has '10.0.0.2:8009'",
-                        "tags.replicatefrom: n1 has no value, n2 has 'n3'");
-        assertThat(differences).last().asString().contains("all standbys stream from the primary");
+                        "tags.nostream: n1 has no value, n2 has 'true'");
+        assertThat(differences).last().asString().contains("all standbys stream");
     }
 
     @Test

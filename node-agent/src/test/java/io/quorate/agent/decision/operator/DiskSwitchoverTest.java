@@ -66,7 +66,7 @@ final class DiskSwitchoverTest {
                 .reports(standby("node-c"));
     }
 
-    private static StatusBuilder standby(String name, HealthCondition... conditions) {
+    static StatusBuilder standby(String name, HealthCondition... conditions) {
         return StatusBuilder.standby(name, "node-a").remarks(remarks(conditions));
     }
 

@@ -1,0 +1,269 @@
+package io.quorate.agent.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.agent.config.PolicyAssignments;
+import io.quorate.agent.decision.operator.Loss;
+import io.quorate.agent.decision.operator.Loss.Outcome;
+import io.quorate.agent.observation.ClusterView;
+import io.quorate.consensus.command.ChangePolicy;
+import io.quorate.consensus.model.ClusterSettings;
+import io.quorate.consensus.model.Member;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.PolicyVersion;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Simulates clusters with sites, cascading standbys and read replicas. {@code -Dsites.runs} sets the number of runs. */
+@ExtendWith(SuppressAgentLogs.class)
+class SitesSimulationTest {
+    private static final long SECOND = 1000 * Dice.MS;
+    private static final int RUNS = Integer.getInteger("sites.runs", 20);
+
+    @Test
+    void what_the_status_predicts_is_what_happens() {
+        Map<String, Integer> counts = new TreeMap<>();
+        long first = Seeds.first(0);
+        for (long seed = first; seed < first + RUNS; seed++) {
+            try (Run run = new Run(SiteProfile.draw(seed, ClusterProfile.Machines.GOOD, Parts.SITES))) {
+                counts.merge(checkPrediction(run), 1, Integer::sum);
+            } catch (AssertionError e) {
+                throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
+            }
+        }
+        System.out.println("predictions: " + counts);
+    }
+
+    private static String checkPrediction(Run run) {
+        run.settle();
+        World world = run.world;
+        NodeId primary = run.primary();
+        Set<NodeId> lost = drawLoss(world, primary);
+        ClusterView view =
+                world.agent(world.raft().leader().orElseThrow()).orElseThrow().view();
+        Loss loss = Loss.of(view, "", lost).orElseThrow();
+
+        lost.forEach(node -> world.host(node).powerOff());
+        boolean isKept = world.hosts().stream()
+                .anyMatch(host -> !host.isOff()
+                        && !host.isWitness()
+                        && run.acknowledged.orElseThrow().isPrefixOf(host.postgres().disk.wal));
+        run.until(7, () -> false);
+        boolean hasResumed = run.acknowledgesWithin(15);
+
+        Outcome actual;
+        if (world.raft().leader().isEmpty()) {
+            actual = Outcome.NO_QUORUM;
+        } else if (hasResumed) {
+            actual = run.primary().equals(primary) ? Outcome.CONTINUES : Outcome.FAILS_OVER;
+        } else {
+            actual = world.newest().lease().isEmpty() ? Outcome.NEEDS_OPERATOR : Outcome.WRITES_WAIT;
+        }
+        Supplier<String> context =
+                () -> loss + "\n" + view.state().sync() + "\n" + world.layout().sites() + "\n" + world;
+        assertThat(isKept || loss.mayLoseWrites()).as(context).isTrue();
+        assertThat(actual)
+                .as(context)
+                .isIn(
+                        loss.outcome() == Outcome.UNCERTAIN
+                                ? Set.of(Outcome.FAILS_OVER, Outcome.NEEDS_OPERATOR, Outcome.WRITES_WAIT)
+                                : Set.of(loss.outcome()));
+        if (loss.outcome().isAutomatic()) {
+            assertThat(loss.detail()).as(context).contains(run.primary().name());
+        }
+        return loss.outcome() + (isKept ? "" : " with lost writes");
+    }
+
+    /** Draws a node or its site, and sometimes one more node. */
+    private static Set<NodeId> drawLoss(World world, NodeId primary) {
+        Dice dice = world.dice();
+        NodeId node = dice.happens(0.5) ? primary : dice.oneOf(world.hosts()).id();
+        Set<NodeId> lost = new TreeSet<>(Set.of(node));
+        if (dice.happens(0.6)) {
+            lost.addAll(world.layout().sites().getOrDefault(world.layout().siteOf(node), Set.of()));
+        }
+        if (dice.happens(0.35)) {
+            lost.add(dice.oneOf(world.hosts()).id());
+        }
+        return lost;
+    }
+
+    @Test
+    void random_faults_violate_no_invariant() {
+        new SimulationRuns(Parts.SITES).run(Seeds.first(0), Math.max(3, RUNS / 10));
+    }
+
+    @Test
+    void a_cascaded_standby_takes_the_place_of_its_lost_upstream_and_returns_to_it() {
+        NodeId upstream = new NodeId("n3");
+        NodeId cascaded = new NodeId("n4");
+        try (Run run = Run.of(1, "aabbw", true)) {
+            run.settle();
+            SimPostgres server = run.world.host(cascaded).postgres();
+            assertThat(server.upstream()).contains(upstream);
+            assertThat(run.synchronous()).containsExactly(upstream);
+
+            run.world.host(upstream).powerOff();
+            assertThat(run.until(10, () -> run.synchronous().equals(Set.of(cascaded))))
+                    .isTrue();
+
+            run.world.host(upstream).powerOn();
+            assertThat(run.until(
+                            60, () -> server.isStreaming() && server.upstream().equals(Optional.of(upstream))))
+                    .isTrue();
+
+            run.world.network().cut(upstream, cascaded);
+            assertThat(run.until(
+                            10, () -> server.isStreaming() && server.upstream().equals(Optional.of(run.primary()))))
+                    .isTrue();
+        }
+    }
+
+    @Test
+    void an_upstream_that_stalls_without_noticing_does_not_block_commits() {
+        try (Run run = Run.of(1, "abb", true)) {
+            run.settle();
+            ClusterSettings strict = PolicyAssignments.apply(ClusterSettings.DEFAULT, Map.of("durability", "strict"));
+            run.world.submit(new ChangePolicy(new PolicyVersion(1, strict, "ops", 0)));
+            assertThat(run.until(10, () -> run.world.newest().activeSettings().equals(strict)))
+                    .isTrue();
+
+            run.world.host(new NodeId("n2")).postgres().freezeReceiver();
+            run.until(2, () -> false);
+
+            assertThat(run.acknowledgesWithin(10)).isTrue();
+        }
+    }
+
+    @Test
+    void the_only_remote_standby_is_replaced_before_it_restarts() {
+        try (Run run = Run.of(1, "aab", false)) {
+            run.settle();
+            Host remote = run.world.host(new NodeId("n3"));
+            assertThat(run.synchronous()).containsExactly(remote.id());
+
+            remote.restartServer();
+
+            assertThat(run.until(10, () -> !remote.postgres().isRunning())).isTrue();
+            assertThat(run.synchronous()).containsExactly(new NodeId("n2"));
+            assertThat(run.until(20, () -> run.synchronous().equals(Set.of(remote.id()))))
+                    .isTrue();
+        }
+    }
+
+    @Test
+    void read_replicas_do_not_lengthen_a_failover_and_add_messages_linearly() {
+        List<Cost> costs = Stream.of(0, 10, 20).map(SitesSimulationTest::cost).toList();
+        System.out.println("0, 10 and 20 replicas: " + costs);
+
+        assertThat(costs.get(2).failoverMillis).isLessThan(costs.get(0).failoverMillis + 300);
+        assertThat(costs.get(2).messages - costs.get(1).messages)
+                .isLessThan(1.1 * (costs.get(1).messages - costs.get(0).messages));
+    }
+
+    /** The mean time from the expiry of the lease until the next primary accepts clients, and the messages per second. */
+    private record Cost(double failoverMillis, double messages) {}
+
+    private static Cost cost(int replicas) {
+        int runs = Math.max(1, RUNS / 250);
+        double nanos = 0;
+        double messages = 0;
+        for (int seed = 0; seed < runs; seed++) {
+            try (Run run = Run.of(seed, "abc" + "B".repeat(replicas), false)) {
+                World world = run.world;
+                run.settle();
+                messages -= world.network().messages();
+                run.until(2, () -> false);
+                messages += world.network().messages();
+                NodeId primary = run.primary();
+                world.host(primary).powerOff();
+                assertThat(run.until(10, () -> world.newest().lease().isEmpty()))
+                        .isTrue();
+                // A replica that still reports, but whose server does not respond, must not be awaited.
+                world.others(primary).stream().skip(2).limit(1).forEach(SimPostgres::hang);
+                nanos -= world.events().now();
+                assertThat(run.until(
+                                10,
+                                () -> world.others(primary).stream()
+                                        .anyMatch(server -> server.isWritable() && server.admitsClients())))
+                        .isTrue();
+                nanos += world.events().now();
+            }
+        }
+        return new Cost(nanos / runs / Dice.MS, messages / runs / 2);
+    }
+
+    /** A cluster with writing clients, in which every invariant is checked after every event. */
+    private static final class Run implements AutoCloseable, Invariant {
+        final World world;
+        Optional<Wal> acknowledged = Optional.empty();
+        private final Clients clients;
+
+        Run(World world) {
+            this.world = world;
+            this.clients = new Clients(world, world.dice().split());
+        }
+
+        static Run of(long seed, String layout, boolean cascades) {
+            ClusterProfile profile = new ClusterProfile(
+                    layout.length(),
+                    layout.endsWith("w"),
+                    Collections.nCopies(layout.length(), Member.DEFAULT_PRIORITY),
+                    ClusterSettings.DEFAULT,
+                    ClusterProfile.Machines.GOOD);
+            return new Run(
+                    new World(seed, profile, Parts.SITES, member -> SiteProfile.place(member, layout, cascades)));
+        }
+
+        void settle() {
+            world.check().addListener(this);
+            world.hosts().forEach(Host::startAgent);
+            assertThat(until(60, () -> SimulationRun.isHealthy(world)))
+                    .as(world::toString)
+                    .isTrue();
+            clients.begin(3);
+            until(8, () -> false);
+        }
+
+        @Override
+        public void acknowledged(SimPostgres primary, Wal write) {
+            acknowledged = Optional.of(write);
+        }
+
+        NodeId primary() {
+            return world.newest().lease().orElseThrow().holder();
+        }
+
+        Set<NodeId> synchronous() {
+            return world.newest().established().orElseThrow().members().keySet();
+        }
+
+        boolean acknowledgesWithin(int seconds) {
+            long before = clients.acknowledged();
+            return until(seconds, () -> clients.acknowledged() > before);
+        }
+
+        boolean until(int seconds, BooleanSupplier condition) {
+            long end = world.events().now() + seconds * SECOND;
+            while (!condition.getAsBoolean() && world.events().next(end)) {
+                world.check().check();
+            }
+            return condition.getAsBoolean();
+        }
+
+        @Override
+        public void close() {
+            world.hosts().forEach(host -> host.agent().ifPresent(SimAgent::kill));
+        }
+    }
+}
