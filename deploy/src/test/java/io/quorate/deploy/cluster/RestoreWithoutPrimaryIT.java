@@ -132,7 +132,10 @@ class RestoreWithoutPrimaryIT {
             assertEverywhere(cluster, "1 2");
 
             sql(cluster, standby, "ALTER ROLE quorate_agent NOLOGIN; ALTER ROLE postgres NOLOGIN");
+            Path postmaster = Path.of("/proc/" + cluster.processes(standby).postmaster());
             cluster.crashHosts(cluster.names());
+            // PostgreSQL takes a killed postmaster for a running one until init has reaped it.
+            cluster.awaitThat("the postmaster is reaped", LONG, () -> Files.notExists(postmaster));
             assertThat(cluster.detachData(standby).exitCode()).isZero();
             runAsServer(
                     "echo 'ALTER ROLE postgres LOGIN; INSERT INTO t VALUES (3)' | \"$0\" --single -D \"$1\" app",
