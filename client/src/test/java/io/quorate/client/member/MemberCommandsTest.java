@@ -298,4 +298,11 @@ class MemberCommandsTest {
         assertThat(run("-o", "json", "member", "replace", "n2", "--from=n3").out())
                 .contains("\"join_options\": \"--from n3\"");
     }
+
+    @Test
+    void options_that_an_earlier_agent_would_ignore_are_not_sent_to_it() {
+        assertThat(run("member", "set", "n2", "--site", "east", "--timeout=2s").err())
+                .contains("Raft log format 9");
+        assertThat(agent.service().commands()).isEmpty();
+    }
 }

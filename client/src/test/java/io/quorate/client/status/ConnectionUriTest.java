@@ -61,4 +61,13 @@ class ConnectionUriTest {
         assertThat(read.getProperty("connectTimeout")).isEqualTo("5");
         assertThat(read.getProperty("tcpKeepAlive")).isEqualTo("true");
     }
+
+    @Test
+    void with_sites_pgjdbc_does_not_always_spend_its_timeout_on_the_same_lost_host() {
+        var status = Statuses.healthy();
+        status.getMembersBuilder(0).getMemberBuilder().setSite("west");
+
+        assertThat(new ConnectionUri(Optional.empty(), Optional.empty(), false).jdbc(status.build()))
+                .contains("targetServerType=primary&loadBalanceHosts=true");
+    }
 }

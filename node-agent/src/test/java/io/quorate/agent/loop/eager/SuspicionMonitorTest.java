@@ -24,6 +24,7 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
+import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -65,6 +66,22 @@ public class SuspicionMonitorTest {
         assertThat(turns(watch, eager(), 7).unreachableEpoch()).contains(EPOCH);
         heardAt = now;
         assertThat(turns(watch, eager(), 1).unreachableEpoch()).isEmpty();
+    }
+
+    @Test
+    void a_primary_in_a_distant_site_has_time_to_answer_the_probe() {
+        postmaster.answers = true;
+        postmaster.roundTrip = Duration.ofMillis(200);
+        var members = eager().members().values().stream()
+                .map(member -> Member.Change.of(member.id())
+                        .withSite("at-" + member.id())
+                        .appliedTo(member))
+                .toList();
+
+        assertThat(turns(watch(NODE_B), eager().change().members(members).build(), 30)
+                        .unreachableEpoch())
+                .isEmpty();
+        assertThat(turns(watch(NODE_B), eager(), 30).unreachableEpoch()).contains(EPOCH);
     }
 
     @Test
@@ -162,11 +179,12 @@ public class SuspicionMonitorTest {
     private static final class Postmaster implements SuspicionSteps {
         private boolean answers;
         private int probes;
+        private Duration roundTrip = Duration.ZERO;
 
         @Override
         public boolean isResponding(Upstream primary, Duration limit) {
             probes++;
-            return answers;
+            return answers && limit.compareTo(roundTrip.multipliedBy(2)) > 0;
         }
 
         @Override
