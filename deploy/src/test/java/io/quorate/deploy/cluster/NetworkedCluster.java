@@ -58,7 +58,9 @@ final class NetworkedCluster implements AutoCloseable {
         this.password =
                 Files.readString(home.secrets().resolve("application.password")).strip();
         this.login = "/app?user=app&password=" + URLEncoder.encode(password, StandardCharsets.UTF_8)
-                + "&connectTimeout=1&hostRecheckSeconds=0";
+
+                // The hosts share this timeout, and the logins to three distant standbys take more than a second.
+                + "&connectTimeout=" + (sites.isEmpty() ? 1 : 5) + "&hostRecheckSeconds=0";
         Leftovers.add(onExit);
     }
 

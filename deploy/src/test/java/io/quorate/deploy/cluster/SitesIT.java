@@ -111,6 +111,8 @@ class SitesIT {
             assertThat(cluster.sql("n1", sender)).isEqualTo(pid);
             trial.awaitWrites("two changes of the synchronous standbys");
 
+            // The client then has to try all other hosts first.
+            cluster.ask("member", "set", "n4", "--priority", "60");
             cluster.ask("switchover", "--yes", "--to-site", "east");
             trial.awaitSynchronous("n1", "n2");
             trial.awaitWrites("switchover");
