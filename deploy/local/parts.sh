@@ -96,7 +96,8 @@ parts_by_subject() {
 # Calls a function with each subject that uses pgBackRest or the WAL archive, and with its test classes.
 for_backup_subjects() {
     "$1" backups '*Backup*IT,*Repository*IT,*Dump*IT'
-    "$1" restores '*Restore*IT,ReplicationOriginsIT'
+    "$1" restores RestoreIT,RestoreTargetsIT
+    "$1" "restores after a disaster" RestoreWithoutPrimaryIT,RestoreUndoIT,FreshRestoreIT,ReplicationOriginsIT
     "$1" archiving '*Archiv*IT'
 }
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests which parts {@code verify --all} runs. Maven, git and their inputs are stubs. */
 class VerifyPartsTest {
     /** The number of parts that run without being requested. */
-    private static final int PARTS = 68;
+    private static final int PARTS = 70;
 
     /** Matches the annotations that keep a test out of {@code .ci/run}. */
     private static final Pattern NOT_ON_EVERY_CHANGE =
@@ -132,10 +132,10 @@ class VerifyPartsTest {
         runAll("again=yes; pgbackrest() { echo 'pgBackRest 2.45'; }");
         assertThat(Files.readAllLines(folder.resolve("wrapped")))
                 .filteredOn(line -> !line.contains("-Dpostgres.version=19"))
-                .hasSize(3)
+                .hasSize(4)
                 .allMatch(line -> line.startsWith("with-new-pgbackrest ") && line.contains("-Dpostgres.version=17"))
                 .anyMatch(line -> line.contains("*Backup*IT"))
-                .anyMatch(line -> line.contains("*Restore*IT"));
+                .anyMatch(line -> line.contains("RestoreIT"));
     }
 
     @Test
