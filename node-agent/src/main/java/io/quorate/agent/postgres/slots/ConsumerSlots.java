@@ -19,6 +19,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -152,7 +153,19 @@ public final class ConsumerSlots {
             throws IOException, SQLException {
         seen.replaceLost(session, epoch);
         List<Slot> slots = new ArrayList<>();
-        for (ReplicationSlot slot : seen.update(ReplicationSlot.readAll(session), wanted, epoch)) {
+        Map<String, ReplicationSlot> present = ReplicationSlot.readAll(session);
+        List<String> lost = seen.withoutPlaceholder(present.keySet(), wanted, epoch);
+        for (String name : lost) {
+            slots.add(
+                    new Slot(
+                            name,
+                            "",
+                            "",
+                            Status.LOST,
+                            SlotLoss.missing(name).orElseThrow()
+                                    + "; increase max_replication_slots or drop an unused slot, so that its name can be blocked"));
+        }
+        for (ReplicationSlot slot : seen.update(present, wanted, epoch, lost)) {
             Optional<String> loss = slot.isFailover() || !slot.isLogical() || slot.isLost()
                     ? SlotLoss.of(context, session, slot)
                     : Optional.empty();

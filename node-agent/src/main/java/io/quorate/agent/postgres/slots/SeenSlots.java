@@ -7,6 +7,7 @@ import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.PermanentSlot;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -50,19 +51,40 @@ public final class SeenSlots {
         }
     }
 
-    /** Records the primary's slots that are not in the settings, and returns the logical ones and the placeholders. */
-    List<ReplicationSlot> update(Map<String, ReplicationSlot> onPrimary, List<PermanentSlot> permanent, Epoch epoch)
+    /** Returns the lost slots for whose placeholders {@link #replaceLost} has found no room. */
+    List<String> withoutPlaceholder(Set<String> present, List<PermanentSlot> permanent, Epoch epoch)
+            throws IOException {
+        List<String> lost = new ArrayList<>();
+        for (String name : names()) {
+            if (!present.contains(name) && !isAmong(name, permanent) && !marks.isValid(name, epoch)) {
+                lost.add(name);
+            }
+        }
+        return lost;
+    }
+
+    private static boolean isAmong(String name, List<PermanentSlot> slots) {
+        return slots.stream().anyMatch(slot -> slot.name().equals(name));
+    }
+
+    /**
+     * Records the primary's slots that are not in the settings, and returns the logical ones and the placeholders.
+     *
+     * @param lost the slots that stay recorded although the primary lacks them
+     */
+    List<ReplicationSlot> update(
+            Map<String, ReplicationSlot> onPrimary, List<PermanentSlot> permanent, Epoch epoch, List<String> lost)
             throws IOException {
         Set<String> before = names();
         List<ReplicationSlot> slots = onPrimary.values().stream()
-                .filter(slot ->
-                        permanent.stream().noneMatch(other -> other.name().equals(slot.name())))
+                .filter(slot -> !isAmong(slot.name(), permanent))
                 .filter(slot -> slot.isLogical() || (slot.isEmpty() && before.contains(slot.name())))
                 .toList();
         for (ReplicationSlot slot : slots) {
             marks.markValid(slot.name(), epoch);
             before.remove(slot.name());
         }
+        lost.forEach(before::remove);
         for (String name : before) {
             marks.forget(name);
         }

@@ -127,7 +127,7 @@ final class StandbySlotCopies {
             }
         }
         dropLeftovers(check.session(), originals);
-        for (ReplicationSlot original : seen.update(originals, wanted, followed)) {
+        for (ReplicationSlot original : seen.update(originals, wanted, followed, List.of())) {
             if (original.isUsableFailoverSlot()) {
                 copies.add(follow(check, original, Optional.empty()));
             }

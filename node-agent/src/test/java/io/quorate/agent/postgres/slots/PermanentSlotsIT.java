@@ -397,6 +397,28 @@ class PermanentSlotsIT {
     }
 
     @Test
+    void a_lost_slot_is_reported_while_there_is_no_room_for_its_placeholder() {
+        a.queryIn(APP, "SELECT slot_name FROM pg_create_logical_replication_slot('other', 'test_decoding')");
+        awaitValidCopies();
+        b.query("SELECT pg_create_physical_replication_slot('filler' || i)::text FROM generate_series(1, 2) i");
+
+        failOver();
+
+        assertThat(synchronizeOnB(VERSION, Optional.empty()))
+                .singleElement()
+                .asString()
+                .contains("slot other has lost its position", "max_replication_slots");
+        assertThat(synchronizeOnB(VERSION, Optional.empty())).isEmpty();
+        assertThat(b.server().problems()).hasSize(1);
+
+        b.query("SELECT pg_drop_replication_slot('filler1')::text");
+        assertThat(synchronizeOnB(VERSION, Optional.empty()))
+                .singleElement()
+                .asString()
+                .contains("drop the slot");
+    }
+
+    @Test
     void an_unprotected_slot_is_reported_before_and_after_its_loss_until_it_is_dropped() throws IOException {
         a.queryIn(APP, "SELECT slot_name FROM pg_create_logical_replication_slot('other', 'test_decoding')");
         a.nodeSettings().reconcileSlots(VERSION, Optional.empty(), EARLIER_AGENT, LIMIT);
