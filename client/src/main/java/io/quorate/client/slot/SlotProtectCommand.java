@@ -77,17 +77,29 @@ final class SlotProtectCommand implements Callable<Integer> {
                     "invalid value \"" + name + "\" for NAME: expected 1 to 63 characters from a-z, 0-9 and _");
         }
         try (ClusterClient client = invocation.connect()) {
-            Outcome<ClusterSlot> slot =
+            Outcome<ClusterStatus> result =
                     find(client).then(found -> makePermanent(client, found)).then(found -> awaitCopies(client));
             return invocation
-                    .report(slot, safe -> {
+                    .report(result, status -> {
                         invocation.result(
-                                () -> SlotText.json(List.of(safe)),
-                                () -> "slot " + name + " is protected: every standby has a usable copy\n");
+                                () -> SlotText.json(slotIn(status).stream().toList()), () -> summary(status));
                         return ExitCode.OK;
                     })
                     .number();
         }
+    }
+
+    private String summary(ClusterStatus status) {
+        List<String> dataNodes = DataNodes.names(status);
+        boolean hasSuccessor = status.getMembersList().stream()
+                .filter(member -> member.getMember().getPriority() > 0
+                        && member.getStatus().getReplayDelay().isEmpty())
+                .map(member -> member.getMember().getName())
+                .anyMatch(node -> dataNodes.contains(node) && !node.equals(status.getPrimary()));
+        return hasSuccessor
+                ? "slot " + name + " is protected: every standby has a usable copy\n"
+                : "slot " + name
+                        + " is set up for a failover, but no standby could take it over, because none can be elected\n";
     }
 
     private Optional<ClusterSlot> slotIn(ClusterStatus status) {
@@ -145,7 +157,7 @@ final class SlotProtectCommand implements Callable<Integer> {
         });
     }
 
-    private Outcome<ClusterSlot> awaitCopies(ClusterClient client) {
+    private Outcome<ClusterStatus> awaitCopies(ClusterClient client) {
         while (true) {
             Outcome<ClusterStatus> status = invocation
                     .progressWaitOfEach(COPIES)
@@ -155,12 +167,12 @@ final class SlotProtectCommand implements Callable<Integer> {
                             reason -> invocation.progress("waiting: " + reason));
             if (!(status instanceof Outcome.Done<ClusterStatus> now)
                     || nextRestart(now.value()).isEmpty()) {
-                return status.then(this::usableSlot);
+                return status.then(last -> usableSlot(last).map(slot -> last));
             }
             Outcome<String> restart =
                     restart(client, now.value(), nextRestart(now.value()).get());
             if (restart.obstacle().isPresent()) {
-                return restart.then(done -> usableSlot(now.value()));
+                return restart.map(done -> now.value());
             }
         }
     }

@@ -53,6 +53,7 @@ class SlotCommandsTest {
     void protect_changes_nothing_for_a_safe_slot_and_refuses_a_lost_one() {
         report(slot(SlotCondition.SLOT_CONDITION_PROTECTED));
         assertThat(run("slot", "protect", "orders").status()).isZero();
+        assertThat(run("slot", "protect", "orders").out()).contains("every standby has a usable copy");
 
         report(slot(SlotCondition.SLOT_CONDITION_LOST));
         assertThat(run("slot", "protect", "orders").err()).contains("has already lost its position");
@@ -78,6 +79,20 @@ class SlotCommandsTest {
         assertThat(run("slot", "protect", "orders").err()).contains("does not report its copies");
     }
 
+    @Test
+    void protect_says_when_no_standby_keeps_a_copy() {
+        ClusterStatus.Builder status = Statuses.healthy().addSlots(slot(SlotCondition.SLOT_CONDITION_PROTECTED));
+        status.getMembersBuilderList()
+                .forEach(member -> member.getStatusBuilder()
+                        .setSlots(NodeSlots.getDefaultInstance())
+                        .setReplayDelay("1h"));
+        status.getMembersBuilderList()
+                .forEach(member -> member.getMemberBuilder().setPriority(50));
+        agent.service().status(with(status.build())).settings(with(SettingsVersions.history()));
+
+        assertThat(run("slot", "protect", "orders").out()).contains("no standby could take it over");
+    }
+
     private static ClusterSlot.Builder slot(SlotCondition condition) {
         return ClusterSlot.newBuilder()
                 .setName("orders")
@@ -90,6 +105,8 @@ class SlotCommandsTest {
         ClusterStatus.Builder status = Statuses.healthy().addSlots(slot);
         status.getMembersBuilderList()
                 .forEach(member -> member.getStatusBuilder().setSlots(NodeSlots.getDefaultInstance()));
+        status.getMembersBuilderList()
+                .forEach(member -> member.getMemberBuilder().setPriority(50));
         agent.service()
                 .status(with(status.build()))
                 .settings(with(SettingsVersions.history()))
