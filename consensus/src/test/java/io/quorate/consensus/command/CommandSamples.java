@@ -27,6 +27,7 @@ import io.quorate.consensus.model.PolicyVersion;
 import io.quorate.consensus.model.PostgresSettings;
 import io.quorate.consensus.model.ScheduledOperations;
 import io.quorate.consensus.model.SettingsVersion;
+import io.quorate.consensus.model.SitePolicy;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.SyncSet;
 import io.quorate.consensus.model.Timeline;
@@ -98,6 +99,16 @@ public final class CommandSamples {
 
     private static void addWithLaterFormats(Map<String, ClusterCommand> samples) {
         samples.put("use-format", new ClusterCommand.UseFormat(2));
+        samples.put(
+                "change-site",
+                new ClusterCommand.ChangeMember(Member.Change.of(NODE_C).withSite("east"), "ops"));
+        samples.put(
+                "change-upstream",
+                new ClusterCommand.ChangeMember(Member.Change.of(NODE_C).withUpstream("node-b"), "ops"));
+        SitePolicy sites = new SitePolicy(SitePolicy.SynchronousSite.ANY, "east", Duration.ofMinutes(10));
+        samples.put(
+                "change-site-policy",
+                new ChangePolicy(new PolicyVersion(3, ClusterSettings.DEFAULT.withSites(sites), "ops", 1000)));
         samples.put("release-cluster", new ClusterCommand.ReleaseCluster(NODE_A, EPOCH, "ops@laptop"));
         samples.put("cancel-cluster-release", new ClusterCommand.CancelClusterRelease("ops@laptop"));
         samples.put(
