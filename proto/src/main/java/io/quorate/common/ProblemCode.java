@@ -99,7 +99,9 @@ public enum ProblemCode {
     SITE_MISSING(
             ProblemSeverity.ADVICE,
             "only some of the voters have a site",
-            Hint.of("set the site of each node with the option --site of 'clusterctl member set'")),
+            Hint.of(
+                    "set the node's site with the option --site; see 'clusterctl member set --help'",
+                    "clusterctl member set --help")),
     NOT_CASCADING(ProblemSeverity.NOTE, "the standby streams from the primary instead of its upstream", Hint.NONE),
     EVEN_VOTER_COUNT(
             ProblemSeverity.ADVICE, "the number of voters is even", Hint.of("add a witness, or remove a node")),
