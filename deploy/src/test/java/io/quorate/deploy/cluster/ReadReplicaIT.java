@@ -69,11 +69,31 @@ class ReadReplicaIT {
                             .stdout()
                             .strip()
                             .equals("7"));
-            assertThat(clusterctl(hosts, "member remove r1")).contains("r1 is no longer a member");
+
+            recoverWithReplica(hosts, primary);
+            assertThat(hosts.type(primary, "clusterctl member remove r1").output())
+                    .contains("r1 is no longer a member");
         }
     }
 
+    /** Loses the other voter too, and recovers the quorum while the agents of both survivors are stopped. */
+    private static void recoverWithReplica(FreshHosts hosts, String survivor) {
+        String lost = survivor.equals("n2") ? "n3" : "n2";
+        List.of(lost, "r1", survivor).forEach(hosts::stop);
+        hosts.type(survivor, "quorate-agent recover-quorum --confirm demo --lost n1," + lost)
+                .checkedOutput();
+        String order = hosts.type(survivor, "echo $QUORATE_STATE_DIRECTORY/recovery-order")
+                .checkedOutput();
+        hosts.type("r1", "quorate-agent recover-quorum --confirm demo --order " + order)
+                .checkedOutput();
+        List.of("r1", survivor).forEach(hosts::startService);
+        hosts.await(
+                "r1 follows the survivor",
+                TIMEOUT,
+                now -> now.established().isPresent() && now.streamsFrom("r1", survivor));
+    }
+
     private static String clusterctl(FreshHosts hosts, String command) {
-        return hosts.type("n2", "clusterctl " + command).output();
+        return hosts.type("n2", "clusterctl --timeout 30 " + command).output();
     }
 }
