@@ -41,6 +41,8 @@ members:
   operation_code: null
   cause: null
   cause_code: null
+  site: null
+  voter: true
 - name: "n2"
   role: "standby"
   state: "streaming"
@@ -54,6 +56,8 @@ members:
   operation_code: null
   cause: null
   cause_code: null
+  site: null
+  voter: true
 - name: "n3"
   role: "unknown"
   state: "unreachable"
@@ -67,6 +71,9 @@ members:
   operation_code: null
   cause: null
   cause_code: null
+  site: null
+  voter: true
+losses: []
 switchover: null
 release: null
 backups: null
