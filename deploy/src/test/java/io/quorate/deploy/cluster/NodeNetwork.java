@@ -171,11 +171,11 @@ final class NodeNetwork implements AutoCloseable {
         String script = """
         cd "$3" && exec </dev/null >"$1.log" 2>&1
         ip link add "$1-lan" up type bridge
-        ip tuntap add "$1-wan" mode tap && ip link set "$1-wan" master "$1-lan" up
-        ip tuntap add "$1" mode tap && ip link set "$1" master bridge up
+        ip tuntap add "$1-wan" mode tap && ip link set "$1-wan" %1$s "$1-lan" up
+        ip tuntap add "$1" mode tap && ip link set "$1" %1$s bridge up
         vde_switch --daemon --hub --tap "$1-wan" --sock "$3/$1.vde"
         setsid -f sh -c 'sleep infinity | wirefilter -v "$0.vde:tap://$1" -d "$2"' "$3/$1" "$1" "$2"
-        """;
+        """.formatted(ATTACHED_TO);
         for (String site : new TreeSet<>(sites.values())) {
             run(on(
                             SWITCH,

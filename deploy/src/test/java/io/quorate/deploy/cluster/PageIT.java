@@ -34,6 +34,7 @@ class PageIT {
             browser.open(page(cluster, own));
             browser.awaitText("h1", incident.primary() + " accepts writes");
             browser.awaitText("#lease", "commits wait for 1 of " + own + ", " + other);
+            browser.awaitText("#losses", "survives the loss of any one of: n1, n2, n3.");
             awaitRenewal(browser);
             browser.checkOnAllScreens("healthy");
 

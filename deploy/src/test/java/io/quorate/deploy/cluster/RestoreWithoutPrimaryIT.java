@@ -121,12 +121,7 @@ class RestoreWithoutPrimaryIT {
             assertThat(lock.join().exitCode()).isNotZero();
             cluster.dataNamesExcept(first).forEach(cluster::start);
             awaitHint(cluster);
-            restore(
-                    cluster,
-                    "--node",
-                    standby,
-                    "--directory",
-                    cluster.data(standby).toString());
+            restoreOwnData(cluster, standby);
             sql(cluster, standby, "INSERT INTO t VALUES (2)");
             cluster.start(first);
             assertEverywhere(cluster, "1 2");
@@ -145,12 +140,7 @@ class RestoreWithoutPrimaryIT {
             runAsServer("cp -a \"$0\" \"$1\"", cluster.data(standby), spare);
             cluster.names().forEach(cluster::start);
             cluster.await("the agents have a coordinator", LONG, ClusterStatus::isQuorum);
-            restore(
-                    cluster,
-                    "--node",
-                    standby,
-                    "--directory",
-                    cluster.data(standby).toString());
+            restoreOwnData(cluster, standby);
             sql(cluster, standby, "INSERT INTO t VALUES (4)");
             assertEverywhere(cluster, "1 2 3 4");
 
@@ -160,6 +150,10 @@ class RestoreWithoutPrimaryIT {
                     .contains("restore --undo");
             assertEverywhere(cluster, "1 2 3");
         }
+    }
+
+    private static void restoreOwnData(LocalCluster cluster, String node) {
+        restore(cluster, "--node", node, "--directory", cluster.data(node).toString());
     }
 
     private static void runAsServer(String script, Path first, Path second) {
