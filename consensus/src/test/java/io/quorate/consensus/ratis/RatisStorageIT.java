@@ -86,7 +86,8 @@ class RatisStorageIT {
         }
         nodes.awaitLeader();
         nodes.awaitEqualStates(before.index());
-        assertThat(nodes.log(absent).applied()).isEqualTo(before);
+        // The index may have grown, because the idle leader of this test writes an empty entry every second.
+        assertThat(nodes.log(absent).applied().state()).isEqualTo(before.state());
     }
 
     @Test
