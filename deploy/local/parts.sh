@@ -97,7 +97,7 @@ parts_by_subject() {
 for_backup_subjects() {
     "$1" backups '*Backup*IT,*Repository*IT,*Dump*IT'
     "$1" restores RestoreIT,RestoreTargetsIT
-    "$1" "restores after a disaster" RestoreWithoutPrimaryIT,RestoreUndoIT,FreshRestoreIT,ReplicationOriginsIT
+    "$1" "disaster recovery" RestoreWithoutPrimaryIT,RestoreUndoIT,FreshRestoreIT,ReplicationOriginsIT
     "$1" archiving '*Archiv*IT'
 }
 

@@ -117,10 +117,10 @@ class VerifyPartsTest {
         assertThat(chosen.output())
                 .contains("passed         a round of the benchmark")
                 .doesNotContain("every change");
-        assertThat(ran()).hasSize(8);
+        assertThat(ran()).hasSize(9);
 
         assertThat(runAll("").exitCode()).isZero();
-        assertThat(ran()).hasSize(PARTS - 8);
+        assertThat(ran()).hasSize(PARTS - 9);
     }
 
     @Test
