@@ -3,6 +3,7 @@ package io.quorate.consensus.codec;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.DoubtLease;
 import io.quorate.consensus.command.RevokeAccess;
+import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.command.UseEagerFailover;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.proto.v1.AddMember;
@@ -52,6 +53,12 @@ public final class CommandCodec {
             case RELEASE_LEASE -> releaseLease(message.getReleaseLease());
             case EXPIRE_LEASE -> expireLease(message.getExpireLease());
             case DOUBT_LEASE -> doubtLease(message.getDoubtLease());
+            case FOLLOW_SOURCE -> SourceCodec.fromProto(message.getFollowSource());
+            case RECORD_SOURCE -> SourceCodec.fromProto(message.getRecordSource());
+            case PROMOTE_CLUSTER -> SourceCodec.fromProto(message.getPromoteCluster());
+            case FORGET_SOURCE ->
+                new SourceCommand.Forget(
+                        Fields.epoch("last epoch", message.getForgetSource().getLastEpoch()));
             case USE_EAGER_FAILOVER -> new UseEagerFailover();
             case CHANGE_POLICY -> PolicyCodec.fromProto(message.getChangePolicy());
             case ACTIVATE_POLICY -> PolicyCodec.fromProto(message.getActivatePolicy());
@@ -92,7 +99,8 @@ public final class CommandCodec {
         return new ClusterCommand.FoundCluster(
                 Fields.text("cluster name", message.getCluster()),
                 Fields.list(message.getMembersList(), MemberCodec::fromProto),
-                Fields.required("settings", message.hasSettings(), message.getSettings(), ModelCodec::fromProto));
+                Fields.required("settings", message.hasSettings(), message.getSettings(), ModelCodec::fromProto),
+                Fields.optional(message.hasSource(), message.getSource(), SourceCodec::fromProto));
     }
 
     private static ClusterCommand changeSettings(ChangeSettings message) throws CodecException {

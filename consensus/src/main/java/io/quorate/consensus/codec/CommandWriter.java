@@ -7,6 +7,7 @@ import io.quorate.consensus.command.CommandHandler;
 import io.quorate.consensus.command.DoubtLease;
 import io.quorate.consensus.command.RecordCertificate;
 import io.quorate.consensus.command.RevokeAccess;
+import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.command.UpdateRotation;
 import io.quorate.consensus.command.UseEagerFailover;
 import io.quorate.consensus.model.NodeId;
@@ -40,7 +41,13 @@ public final class CommandWriter implements CommandHandler<io.quorate.proto.v1.C
                 .setCluster(command.cluster())
                 .setSettings(ModelCodec.toProto(command.settings()));
         command.members().forEach(member -> message.addMembers(MemberCodec.toProto(member)));
+        command.source().ifPresent(source -> message.setSource(SourceCodec.toProto(source)));
         return envelope().setFoundCluster(message).build();
+    }
+
+    @Override
+    public io.quorate.proto.v1.ClusterCommand source(SourceCommand command) {
+        return SourceCodec.write(command, envelope()).build();
     }
 
     @Override

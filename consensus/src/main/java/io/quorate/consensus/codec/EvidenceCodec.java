@@ -32,7 +32,7 @@ public final class EvidenceCodec {
         };
     }
 
-    private static Promise fromProto(io.quorate.proto.v1.Promise message) throws CodecException {
+    static Promise fromProto(io.quorate.proto.v1.Promise message) throws CodecException {
         return new Promise(
                 Fields.node("node of the election promise", message.getNode()),
                 Fields.required(
@@ -47,7 +47,7 @@ public final class EvidenceCodec {
                         : Optional.empty());
     }
 
-    private static List<io.quorate.proto.v1.Promise> toProto(List<Promise> promises) {
+    static List<io.quorate.proto.v1.Promise> toProto(List<Promise> promises) {
         return promises.stream().map(EvidenceCodec::toProto).toList();
     }
 

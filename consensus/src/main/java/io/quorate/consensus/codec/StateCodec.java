@@ -118,6 +118,7 @@ public final class StateCodec {
         state.settingsVersions().forEach(version -> message.addSettingsVersions(SettingsCodec.toProto(version)));
         state.release().ifPresent(release -> message.setRelease(ReleaseCodec.toProto(release)));
         state.replacements().forEach(each -> message.addReplacements(ReplacementCodec.toProto(each)));
+        state.standby().ifPresent(standby -> message.setStandby(SourceCodec.toProto(standby)));
         return message.build();
     }
 
@@ -152,7 +153,8 @@ public final class StateCodec {
                 Fields.list(message.getDepartedList(), MemberCodec::fromProto),
                 Fields.list(message.getSettingsVersionsList(), SettingsCodec::fromProto),
                 Fields.optional(message.hasRelease(), message.getRelease(), ReleaseCodec::fromProto),
-                Fields.list(message.getReplacementsList(), ReplacementCodec::fromProto));
+                Fields.list(message.getReplacementsList(), ReplacementCodec::fromProto),
+                Fields.optional(message.hasStandby(), message.getStandby(), SourceCodec::fromProto));
     }
 
     private static Map<NodeId, Member> members(io.quorate.proto.v1.ClusterState message) throws CodecException {

@@ -12,6 +12,7 @@ import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Placement;
 import io.quorate.consensus.model.ScheduledOperation;
 import io.quorate.consensus.model.SettingsVersion;
+import io.quorate.consensus.model.Source;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.SyncSet;
 import io.quorate.consensus.model.Timeline;
@@ -73,11 +74,19 @@ public sealed interface ClusterCommand {
         }
     }
 
+    /** A command that belongs to standby clusters. */
+    sealed interface Standby extends ClusterCommand permits SourceCommand {}
+
     /** A command that belongs to eager failover. */
     sealed interface Eager extends ClusterCommand permits UseEagerFailover, DoubtLease {}
 
     /** Creates the cluster with its name, members and settings. This command is accepted only once. */
-    record FoundCluster(String cluster, List<Member> members, ClusterSettings settings) implements ClusterCommand {
+    record FoundCluster(String cluster, List<Member> members, ClusterSettings settings, Optional<Source> source)
+            implements ClusterCommand {
+        public FoundCluster(String cluster, List<Member> members, ClusterSettings settings) {
+            this(cluster, members, settings, Optional.empty());
+        }
+
         public FoundCluster {
             members = List.copyOf(members);
         }

@@ -99,4 +99,6 @@ public interface CommandHandler<R> {
     R replaceDatabase(ReplaceDatabase command);
 
     R observe(Observe command);
+
+    R source(SourceCommand command);
 }

@@ -36,7 +36,9 @@ import java.util.stream.Collectors;
  * @param release present if the cluster is being detached from Quorate, or has been
  * @param replacements the changes of the system identifier, such as major upgrades, oldest first, at most
  *     {@link #MAX_REPLACEMENTS}
- * @param vacancy how the last lease ended; present only if there has been a lease and no node holds one now
+ * @param vacancy how the last lease ended; present only if there has been a lease and no node holds one now,
+ *     and never in a standby cluster
+ * @param standby present if the cluster has had a source
  */
 public record ClusterState(
         int formatVersion,
@@ -63,9 +65,10 @@ public record ClusterState(
         List<Member> departed,
         List<SettingsVersion> settingsVersions,
         Optional<ClusterRelease> release,
-        List<DatabaseReplacement> replacements) {
+        List<DatabaseReplacement> replacements,
+        Optional<StandbyCluster> standby) {
     /** The latest format version that this version of Quorate supports. */
-    public static final int FORMAT_VERSION = 9;
+    public static final int FORMAT_VERSION = 10;
     /** The format version in which every cluster is created. */
     public static final int FIRST_FORMAT_VERSION = 1;
 
@@ -100,7 +103,8 @@ public record ClusterState(
             List.of(),
             List.of(),
             Optional.empty(),
-            List.of());
+            List.of(),
+            Optional.empty());
 
     public ClusterState {
         members = Collections.unmodifiableMap(new TreeMap<>(members));
@@ -163,7 +167,7 @@ public record ClusterState(
      * election safe, so an election needs the promises of {@linkplain #survivors all survivors}.
      */
     public boolean isSyncRecordLost() {
-        return recovery() > 0 && sync.isEmpty();
+        return recovery() > 0 && sync.isEmpty() && !isFollowing();
     }
 
     /**
@@ -321,7 +325,11 @@ public record ClusterState(
     }
 
     public WalHistory walHistory() {
-        return new WalHistory(history, lastTimeline, unreported, isSyncRecordLost());
+        List<Promotion> current = standby.map(relation -> history.stream()
+                        .filter(promotion -> promotion.epoch().compareTo(relation.since()) > 0)
+                        .toList())
+                .orElse(history);
+        return new WalHistory(current, lastTimeline, unreported, isSyncRecordLost());
     }
 
     /**
@@ -329,6 +337,11 @@ public record ClusterState(
      * timelines differ. The agent calls this method in every iteration of its control loop.
      */
     public WalHistory.Relation relationTo(Timeline tip, WalPosition position) {
+        if (isFollowing()) {
+            return sourceServer().filter(server -> server.continues(position)).isPresent()
+                    ? WalHistory.Relation.IN_LINE
+                    : WalHistory.Relation.BEFORE_RECORDS;
+        }
         return position.timeline().equals(tip)
                 ? WalHistory.Relation.IN_LINE
                 : walHistory().relationTo(tip, position);
@@ -346,5 +359,32 @@ public record ClusterState(
         return visible.size() == members.size()
                 ? this
                 : change().members(visible).build();
+    }
+
+    /** Returns true if this is a standby cluster now. */
+    public boolean isFollowing() {
+        return standby.isPresent() && standby.get().phase() == StandbyCluster.Phase.FOLLOWING;
+    }
+
+    public boolean isDemoting() {
+        return standby.isPresent() && standby.get().phase() == StandbyCluster.Phase.DEMOTING;
+    }
+
+    public boolean hasHadLease() {
+        return !(isFollowing() ? standby.orElseThrow().since() : lastEpoch).equals(Epoch.NONE);
+    }
+
+    /** Returns the source host from which the nodes of a standby cluster stream. */
+    public Optional<SourceServer> sourceServer() {
+        return standby.flatMap(StandbyCluster::upstream);
+    }
+
+    /** Returns what the standbys follow: the {@link #primary}, or the source's timeline with {@link Source#NODE} as its holder. */
+    public Optional<Promotion> followed() {
+        return primary()
+                .or(() -> sourceServer()
+                        .map(SourceServer::position)
+                        .map(end -> new Promotion(
+                                lastEpoch, 1, Source.NODE, end.timeline(), end.timeline(), new Lsn(0), "", 0)));
     }
 }

@@ -37,6 +37,7 @@ public final class StateBuilder {
     private List<SettingsVersion> settingsVersions;
     private Optional<ClusterRelease> release;
     private List<DatabaseReplacement> replacements;
+    private Optional<StandbyCluster> standby;
 
     StateBuilder(ClusterState state) {
         this.formatVersion = state.formatVersion();
@@ -64,6 +65,7 @@ public final class StateBuilder {
         this.settingsVersions = state.settingsVersions();
         this.release = state.release();
         this.replacements = state.replacements();
+        this.standby = state.standby();
     }
 
     public StateBuilder formatVersion(int version) {
@@ -203,6 +205,11 @@ public final class StateBuilder {
         return this;
     }
 
+    public StateBuilder standby(Optional<StandbyCluster> next) {
+        this.standby = next;
+        return this;
+    }
+
     public ClusterState build() {
         return new ClusterState(
                 formatVersion,
@@ -229,6 +236,7 @@ public final class StateBuilder {
                 departed,
                 settingsVersions,
                 release,
-                replacements);
+                replacements,
+                standby);
     }
 }

@@ -5,11 +5,14 @@ import io.quorate.consensus.command.ClusterCommand.FoundCluster;
 import io.quorate.consensus.command.ClusterCommand.RecordSystemIdentifier;
 import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.command.Rejection.Code;
+import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.command.Transition;
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Layout;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.Placement;
+import io.quorate.consensus.model.StandbyCluster;
 import java.util.Optional;
 
 /**
@@ -23,7 +26,7 @@ final class BootstrapTransitions {
      * Creates the cluster with its name, members and settings. The cluster must not exist yet (ALREADY_FOUNDED, even
      * for an identical command). It needs a name and members with unique names, at least one of which runs PostgreSQL
      * (TOPOLOGY_NOT_VALID). A cluster whose members have a placement starts in the format for sites, because an earlier
-     * agent cannot read the configuration file that names one.
+     * agent cannot read the configuration file that names one. The same applies to a source.
      */
     static Transition bootstrap(ClusterState state, FoundCluster command) {
         if (state.isBootstrapped()) {
@@ -51,7 +54,12 @@ final class BootstrapTransitions {
                 .anyMatch(member -> !member.placement().equals(Placement.DEFAULT));
         return Transition.applied(state.change()
                 .cluster(command.cluster())
-                .formatVersion(hasPlacement ? ClusterCommand.SITES_FORMAT : state.formatVersion())
+                .standby(command.source()
+                        .map(source -> new StandbyCluster(StandbyCluster.Phase.FOLLOWING, source, Epoch.NONE)))
+                .formatVersion(
+                        command.source().isPresent()
+                                ? SourceCommand.FORMAT
+                                : hasPlacement ? ClusterCommand.SITES_FORMAT : state.formatVersion())
                 .members(command.members())
                 .settings(command.settings())
                 .build());

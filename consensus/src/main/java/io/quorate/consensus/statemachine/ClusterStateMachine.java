@@ -9,6 +9,7 @@ import io.quorate.consensus.command.RecordCertificate;
 import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.command.Rejection.Code;
 import io.quorate.consensus.command.RevokeAccess;
+import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.command.Transition;
 import io.quorate.consensus.command.UpdateRotation;
 import io.quorate.consensus.command.UseEagerFailover;
@@ -26,7 +27,7 @@ import java.util.Optional;
  * {@link LeaseTransitions}, {@link SuspicionTransitions}, {@link PromotionTransitions}, {@link SyncTransitions},
  * {@link PolicyTransitions}, {@link ScheduleTransitions}, {@link AccessTransitions},
  * {@link SwitchoverTransitions}, {@link PauseTransitions}, {@link DecisionTransitions}, {@link MemberTransitions},
- * {@link SettingsTransitions}, {@link FormatTransitions}, {@link ReplacementTransitions}, {@link DetachTransitions}.
+ * {@link SettingsTransitions}, {@link FormatTransitions}, {@link ReplacementTransitions}, {@link SourceTransitions}, {@link DetachTransitions}.
  * Once a detach has started, most commands are rejected (RELEASED).
  */
 public final class ClusterStateMachine {
@@ -44,7 +45,8 @@ public final class ClusterStateMachine {
                     "the command requires format version " + command.formatVersion() + ", but the cluster uses version "
                             + state.formatVersion() + " until every member supports a later one");
         }
-        Optional<Rejection> end = DetachTransitions.rejectIfDetaching(state, command);
+        Optional<Rejection> end = DetachTransitions.rejectIfDetaching(state, command)
+                .or(() -> SourceTransitions.rejectIfFollowing(state, command));
         if (end.isPresent()) {
             return CommandPreconditions.refused(state, end.get());
         }
@@ -62,6 +64,11 @@ public final class ClusterStateMachine {
         @Override
         public Transition foundCluster(ClusterCommand.FoundCluster command) {
             return BootstrapTransitions.bootstrap(state, command);
+        }
+
+        @Override
+        public Transition source(SourceCommand command) {
+            return state.isBootstrapped() ? SourceTransitions.apply(state, command) : notBootstrapped();
         }
 
         @Override

@@ -147,7 +147,10 @@ public final class Invariants {
                 isSame || isNext,
                 "the epoch changed from " + before.lastEpoch() + " to " + after.lastEpoch()
                         + " instead of increasing by one");
-        if (isNext) {
+        violations.addUnless(
+                !after.isFollowing() || (after.lease().isEmpty() && after.sync().isEmpty()),
+                "a standby cluster has a lease holder or synchronous standbys");
+        if (isNext && !after.isFollowing()) {
             violations.addUnless(
                     before.lease().isEmpty() || before.suspectedAtRenewal().isPresent(),
                     "a lease was granted while the previous lease was still held");
@@ -237,7 +240,7 @@ public final class Invariants {
     }
 
     private static void checkVacancy(ClusterState after, Violations violations) {
-        boolean wasGranted = after.lastEpoch().number() > 0;
+        boolean wasGranted = after.lastEpoch().number() > 0 && !after.isFollowing();
         violations.addUnless(
                 after.vacancy().isPresent() == (wasGranted && after.lease().isEmpty()),
                 "the record of the previous lease must exist exactly when a lease has ended and no node holds a new one");
@@ -362,7 +365,7 @@ public final class Invariants {
                 return;
             }
         }
-        if (after.sync().equals(before.sync())) {
+        if (after.sync().equals(before.sync()) || before.isFollowing() != after.isFollowing()) {
             return;
         }
         violations.addUnless(

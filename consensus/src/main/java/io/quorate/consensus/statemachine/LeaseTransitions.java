@@ -73,13 +73,16 @@ final class LeaseTransitions {
      * Releases the lease and records where the holder's WAL ends. The node must hold the lease in this epoch. The
      * command is rejected if a renewal was applied in the meantime (RENEWED_MEANWHILE), because the holder may be
      * writing under that renewal. A resume that was waiting for this holder is completed, because there is no guard
-     * left to wait for.
+     * left to wait for. A release with a final position completes a demotion.
      */
     static Transition release(ClusterState state, ReleaseLease command) {
         Optional<Rejection> refusal = CommandPreconditions.holdsLease(state, command.holder(), command.epoch())
                 .or(() -> wasNotRenewedSince(state, command.renewalsSeen()));
         if (refusal.isPresent()) {
             return CommandPreconditions.refused(state, refusal.get());
+        }
+        if (state.isDemoting() && command.finalPosition().isPresent() && !state.isLeasePaused()) {
+            return Transition.applied(SourceTransitions.demoted(state, command.finalPosition()));
         }
         Lease lease = state.lease().orElseThrow();
         WalEnd end = command.finalPosition()

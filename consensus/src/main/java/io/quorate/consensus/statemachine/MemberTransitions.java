@@ -158,7 +158,8 @@ final class MemberTransitions {
     }
 
     private static Optional<Rejection> hasPrimary(ClusterState state) {
-        return state.lease().isPresent() && state.systemIdentifier().isPresent()
+        return (state.lease().isPresent() || state.isFollowing())
+                        && state.systemIdentifier().isPresent()
                 ? Optional.empty()
                 : CommandPreconditions.refuse(
                         Code.NO_LEASE, "there is no primary from which a new node could be cloned");
@@ -195,6 +196,14 @@ final class MemberTransitions {
     }
 
     private static Optional<Rejection> isNotNeeded(ClusterState state, NodeId node) {
+        if (state.isFollowing()) {
+            return state.members().values().stream()
+                                    .filter(Member::isPromotable)
+                                    .count()
+                            > 1
+                    ? Optional.empty()
+                    : CommandPreconditions.refuse(Code.QUORUM_NOT_SAFE, node + " is the last voting data node");
+        }
         if (state.established().isEmpty()) {
             return CommandPreconditions.refuse(
                     Code.NOT_ESTABLISHED,

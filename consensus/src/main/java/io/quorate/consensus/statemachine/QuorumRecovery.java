@@ -100,7 +100,9 @@ public final class QuorumRecovery {
             requireDistinctAddresses(survivors);
         }
         Epoch epoch = last.lastEpoch().afterRecovery();
-        return last.change()
+        // The lost majority may have completed a demotion, after which the source may have been promoted.
+        ClusterState base = last.isDemoting() ? SourceTransitions.demoted(last, Optional.empty()) : last;
+        return base.change()
                 .members(Layout.of(survivors).withoutMissingUpstreams())
                 .departed(departed(last, lost))
                 .lastRaftIncarnation(Member.FIRST_INCARNATION)
@@ -115,7 +117,7 @@ public final class QuorumRecovery {
                         last.pause().requestedBy()))
                 .switchover(Optional.empty())
                 .schedule(last.schedule().afterQuorumRecovery())
-                .vacancy(Optional.of(vacancy(last, epoch, lost, requestedBy)))
+                .vacancy(base.isFollowing() ? Optional.empty() : Optional.of(vacancy(last, epoch, lost, requestedBy)))
                 // The command that carries this state must fit into one Raft log entry. Keep only the count of the
                 // events, and only the current version of the settings.
                 .decisions(new DecisionLog(last.decisions().count(), List.of()))

@@ -8,7 +8,6 @@ import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.command.Rejection.Code;
 import io.quorate.consensus.command.Transition;
 import io.quorate.consensus.model.ClusterState;
-import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
@@ -35,7 +34,7 @@ final class SuspicionTransitions {
         if (changed.isPresent()) {
             return CommandPreconditions.refused(state, changed.get());
         }
-        if (!state.settings().eagerFailover() && !state.lastEpoch().equals(Epoch.NONE)) {
+        if (!state.settings().eagerFailover() && state.hasHadLease()) {
             return Transition.rejected(
                     state,
                     Code.STALE_EPOCH,

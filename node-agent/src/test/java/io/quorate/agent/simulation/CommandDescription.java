@@ -37,6 +37,7 @@ import io.quorate.consensus.command.Evidence;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.command.RecordCertificate;
 import io.quorate.consensus.command.RevokeAccess;
+import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.command.UpdateRotation;
 import io.quorate.consensus.command.UseEagerFailover;
 import io.quorate.consensus.model.ClusterState;
@@ -130,6 +131,11 @@ public record CommandDescription(ClusterState before, ClusterState after) implem
     @Override
     public Optional<String> activatePolicy(ActivatePolicy command) {
         return Optional.of(command.holder() + " activates policy " + command.number());
+    }
+
+    @Override
+    public Optional<String> source(SourceCommand command) {
+        return Optional.of(command.toString());
     }
 
     @Override
