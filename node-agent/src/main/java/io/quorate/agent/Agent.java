@@ -79,6 +79,7 @@ import io.quorate.agent.service.SystemdNotifier;
 import io.quorate.agent.settings.ConfigWatch;
 import io.quorate.agent.settings.SettingsReconciler;
 import io.quorate.agent.settings.SettingsValidator;
+import io.quorate.agent.source.StandbyClusterService;
 import io.quorate.agent.transport.LocalTransport;
 import io.quorate.agent.transport.TlsMigrationStage;
 import io.quorate.agent.upgrade.DataReplacement;
@@ -255,7 +256,8 @@ public final class Agent implements AutoCloseable {
         var down = opened(new DeclareDownService(self, views, new OperatorCommands(log, journal), channels));
         bootstrap.stopBootstrapServer();
         var retained = opened(new RetainedService(local.context(), views, operations));
-        openApi(channels, peers, restarts, images, cluster, schedule, access, retained, down, clients.service());
+        var roles = opened(new StandbyClusterService(self, local.context(), log, views::now, router, journal));
+        openApi(channels, peers, restarts, images, cluster, schedule, access, retained, down, roles, clients.service());
         openClientListeners(
                 clients,
                 () -> new NodeSnapshots(identity(), exchange, clock, log, views, clients::isLoadBalanced),
@@ -320,7 +322,7 @@ public final class Agent implements AutoCloseable {
     private static boolean isServerStarting(ClusterLog log, StatusExchange exchange) {
         ClusterState state = log.applied().state();
         return state.switchover().isPresent()
-                || (state.isBootstrapped() && state.primary().isEmpty())
+                || (state.isBootstrapped() && state.followed().isEmpty())
                 || exchange.own()
                         .filter(own -> own.status().role() == NodeRole.UNKNOWN)
                         .isPresent();
@@ -448,7 +450,8 @@ public final class Agent implements AutoCloseable {
         return bootstrap
                 .recovery()
                 .<ClusterCommand>map(RecoveryOrder::command)
-                .orElseGet(() -> new FoundCluster(config.cluster(), config.members(), config.toClusterSettings()));
+                .orElseGet(() -> new FoundCluster(
+                        config.cluster(), config.members(), config.toClusterSettings(), config.source()));
     }
 
     private NodeParts parts(

@@ -23,6 +23,7 @@ public enum EventCode {
     HOOK_FAILED(false, "the role change hook failed"),
     POOL_NOT_PAUSED(false, "continued a switchover without waiting for a connection pool"),
     DISK_SWITCHOVER(false, "requested a switchover because the primary is out of disk space"),
+    SOURCE_CHANGED(true, "made the standby cluster follow another host or timeline of its source"),
     FAILBACK(true, "requested a switchover back to the preferred site"),
     SCHEDULED_STEP_STARTED(true, "started a step of a scheduled operation"),
     SCHEDULED_OPERATION_ENDED(true, "a scheduled operation succeeded, or stopped after a cancellation"),

@@ -48,6 +48,25 @@ public enum ProblemCode {
             ProblemSeverity.NO_PRIMARY,
             "no node holds the lease",
             Hint.of("an election takes a few seconds; if no node is promoted, follow the hints for the nodes")),
+    SOURCE_IS_PRIMARY(
+            ProblemSeverity.WRITES_MISSING,
+            "a host of the former source is a primary too",
+            Hint.of(
+                    "keep the applications away from that host, and stop it or run 'clusterctl standby-cluster demote' on its cluster; if the two are meant to be independent, run 'clusterctl standby-cluster forget'",
+                    "clusterctl standby-cluster demote",
+                    "clusterctl standby-cluster forget")),
+    SOURCE_UNAVAILABLE(
+            ProblemSeverity.NO_PRIMARY,
+            "the standby cluster finds no primary among its source hosts",
+            Hint.of(
+                    "check the source and the connection to it; to take over, run 'clusterctl standby-cluster promote'",
+                    "clusterctl standby-cluster promote")),
+    DEMOTING(
+            ProblemSeverity.NO_PRIMARY,
+            "the cluster is being demoted to a standby cluster",
+            Hint.of(
+                    "the demotion ends when a primary has shut down cleanly; to cancel it, run 'clusterctl standby-cluster promote'",
+                    "clusterctl standby-cluster promote")),
     CLUSTER_STOPPED(
             ProblemSeverity.NO_PRIMARY,
             "an operator has stopped the cluster",

@@ -99,6 +99,7 @@ public final class AdoptionTask implements AutoCloseable {
     private boolean areSettingsAwaited(ClusterState state) {
         return server.filter(AdoptedServer::isNew).isPresent()
                 && state.lease().isEmpty()
+                && !state.isFollowing()
                 && state.systemIdentifier().isEmpty()
                 && !areSettingsRecorded(state);
     }

@@ -26,6 +26,7 @@ import io.quorate.consensus.codec.ModelCodec;
 import io.quorate.consensus.codec.PolicyCodec;
 import io.quorate.consensus.codec.ReleaseCodec;
 import io.quorate.consensus.codec.SettingsCodec;
+import io.quorate.consensus.codec.SourceCodec;
 import io.quorate.consensus.codec.SyncCodec;
 import io.quorate.consensus.model.AccessState;
 import io.quorate.consensus.model.ClusterState;
@@ -100,6 +101,7 @@ public final class StatusAnswer {
         }
         status.setOperations(OperationMessages.toProto(ClusterOperations.of(view)));
         SlotProtection.evaluate(view).forEach(each -> status.addSlots(slot(each)));
+        state.standby().ifPresent(standby -> status.setStandby(SourceCodec.toProto(standby)));
         state.release().ifPresent(release -> status.setRelease(ReleaseCodec.toProto(release)));
         state.members().values().forEach(member -> status.addMembers(member(view, member)));
         return status;

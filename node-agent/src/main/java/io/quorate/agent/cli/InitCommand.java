@@ -13,12 +13,16 @@ import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.IdentityException;
 import io.quorate.agent.pki.JoinToken;
 import io.quorate.agent.pki.MemberIncarnation;
+import io.quorate.agent.source.SourcePreflight;
 import io.quorate.common.ShellAddress;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Placement;
+import io.quorate.consensus.model.Source;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -68,6 +72,9 @@ final class InitCommand implements Callable<Integer> {
     @Mixin
     private ObjectOptions objects = new ObjectOptions();
 
+    @Mixin
+    private StandbyClusterOptions standby = new StandbyClusterOptions();
+
     @Parameters(index = "0", paramLabel = "CLUSTER", description = "Name of the cluster.")
     private String cluster = "";
 
@@ -95,7 +102,7 @@ final class InitCommand implements Callable<Integer> {
     @Option(
             names = "--adopt",
             description =
-                    "Create the cluster from the existing data directory given by --data. Run 'adopt-check' to see what would change.")
+                    "Create the cluster from the existing data directory given by --data. Run 'adopt-check' to see what would change. With --source, keep that directory instead of making a clone.")
     private boolean adopts;
 
     @Option(
@@ -173,6 +180,8 @@ final class InitCommand implements Callable<Integer> {
         own.putAll(http.settings());
         own.putAll(paths.localClients(named.get(0)));
         own.putAll(objects.settings());
+        Optional<Source> source = standby.source(spec.commandLine());
+        source.map(StandbyClusterOptions::settings).ifPresent(own::putAll);
         if (adopts) {
             own.put("postgres.adopt", "true");
         }
@@ -195,17 +204,44 @@ final class InitCommand implements Callable<Integer> {
         if (plan.isNew() && obstacles.isEmpty()) {
             obstacles = StartChecks.unsupportedVersion(plan.config()).stream().toList();
         }
+        if (source.isPresent() && !source.equals(plan.config().source())) {
+            obstacles = List.of(
+                    file + " exists, and has another source than --source: remove the file, or give it the settings "
+                            + StandbyClusterOptions.settings(source.get()));
+        }
+        if (obstacles.isEmpty() && plan.config().source().isPresent()) {
+            obstacles = prepareSource(plan.config());
+        }
         if (!obstacles.isEmpty()) {
             obstacles.forEach(err::println);
             return AgentExit.PRECONDITION;
         }
-        if (plan.isNew() && adopts && plan.config().postgres().isPresent()) {
+        if (plan.isNew()
+                && adopts
+                && source.isEmpty()
+                && plan.config().postgres().isPresent()) {
             own.putAll(slotsByConsumer(plan.config()));
             wanted = new NodeFile(cluster, wanted.node(), named, Map.of(), wanted.locations(), own);
             plan = NodeFilePlan.of(file, wanted, context.environment());
         }
         initialize(plan, members);
         return AgentExit.OK;
+    }
+
+    /** Returns the reasons why the source cannot be followed. If there are none, stores its password. */
+    private List<String> prepareSource(AgentConfig node)
+            throws IOException, NewSecrets.RefusedException, InterruptedException {
+        String password =
+                standby.password(context.environment(), node.directories().secrets());
+        List<String> refusals = SourcePreflight.refusals(node, node.source().orElseThrow(), password);
+        Path file = node.directories().secrets().resolve("replication.password");
+        if (refusals.isEmpty()
+                && !(Files.exists(file)
+                        && Files.readString(file).replace("\uFEFF", "").strip().equals(password))) {
+            String unused = NewSecrets.in(node.directories().secrets(), "--secrets")
+                    .store("replication.password", password.getBytes(StandardCharsets.UTF_8));
+        }
+        return refusals;
     }
 
     /** Returns the slot settings that follow from the clients of the running server, which may be gone later. */

@@ -52,6 +52,12 @@ final class JoinCommand implements Callable<Integer> {
     @Mixin
     private HttpOptions http = new HttpOptions();
 
+    @Option(
+            names = "--adopt",
+            description =
+                    "Keep the existing standby in --data instead of making a clone. The agent takes it over once its server has stopped, and drops its replication slots.")
+    private boolean adopts;
+
     @Parameters(
             index = "0",
             arity = "0..1",
@@ -164,6 +170,7 @@ final class JoinCommand implements Callable<Integer> {
                             context,
                             paths,
                             http,
+                            adopts,
                             file,
                             spec.commandLine().getOut(),
                             spec.commandLine().getErr())
@@ -199,7 +206,7 @@ final class JoinCommand implements Callable<Integer> {
                     spec.commandLine(),
                     "Missing required arguments: specify either HOST:PORT and a join token, or '--endpoints=HOST:PORT'");
         }
-        if (!paths.isEmpty() || !http.isEmpty()) {
+        if (!paths.isEmpty() || !http.isEmpty() || adopts) {
             throw new ParameterException(
                     spec.commandLine(),
                     "--endpoints cannot be combined with path or listen options: these settings come from the agent configuration file (see --config)");

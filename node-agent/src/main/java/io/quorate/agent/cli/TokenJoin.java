@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -31,6 +32,7 @@ final class TokenJoin {
     private final CliContext context;
     private final PathOptions paths;
     private final HttpOptions http;
+    private final Map<String, String> settings;
     private final Path file;
     private final PrintWriter out;
     private final PrintWriter err;
@@ -40,10 +42,21 @@ final class TokenJoin {
      *
      * @param file the agent configuration file, which may already exist
      */
-    TokenJoin(CliContext context, PathOptions paths, HttpOptions http, Path file, PrintWriter out, PrintWriter err) {
+    TokenJoin(
+            CliContext context,
+            PathOptions paths,
+            HttpOptions http,
+            boolean adopts,
+            Path file,
+            PrintWriter out,
+            PrintWriter err) {
         this.context = context;
         this.paths = paths;
         this.http = http;
+        this.settings = new TreeMap<>(http.settings());
+        if (adopts) {
+            settings.put("postgres.adopt", "true");
+        }
         this.file = file;
         this.out = out;
         this.err = err;
@@ -62,7 +75,7 @@ final class TokenJoin {
                     offer.members(),
                     shared.values(),
                     locations,
-                    http.settings(),
+                    settings,
                     offer.notLoadBalanced());
             NodeFilePlan plan = NodeFilePlan.of(file, wanted, offer.settings(), context.environment());
             AgentConfig node = plan.config();

@@ -11,6 +11,7 @@ import io.quorate.agent.postgres.ServerLogConfig;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Source;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -76,6 +77,17 @@ public record AgentConfig(
         Address api = Address.parse(self().apiAddress());
         String scheme = listen.httpTls().isPresent() ? "https://" : "http://";
         return listen.http().map(address -> scheme + (address.isWildcard() ? api.withPort(address.port()) : address));
+    }
+
+    /** Returns the source with which a standby cluster is created. Afterwards, the Raft log takes precedence. */
+    public Optional<Source> source() {
+        String stanza = specified.getOrDefault(Schema.SOURCE_STANZA.path(), "");
+        return Optional.ofNullable(specified.get(Schema.SOURCE_HOSTS.path()))
+                .map(hosts -> new Source(
+                        ConnectionString.hostList(hosts),
+                        specified.containsKey(Schema.SOURCE_REQUIRE_TLS.path()),
+                        stanza,
+                        stanza.isEmpty() ? "" : specified.getOrDefault(Schema.SOURCE_REPOSITORY.path(), "")));
     }
 
     /** Returns a copy of this configuration with a different lease directory. */

@@ -1,5 +1,6 @@
 package io.quorate.agent.config;
 
+import io.quorate.agent.backup.model.BackupPlan;
 import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.postgres.ServerLogConfig;
 import io.quorate.common.CloneOptions;
@@ -49,6 +50,16 @@ record Format<T>(Class<T> type, String unit, String expected, Function<String, T
                     "any",
                     SitePolicy.SynchronousSite.ANY));
     static final Format<Address> ADDRESS = new Format<>(Address.class, "host:port", Address.RULE, Address::parse);
+    static final Format<String> ADDRESSES = new Format<>(
+            String.class,
+            "host:port, separated by commas",
+            "addresses separated by commas, such as db1:5432,db2:5432",
+            text -> String.join(",", ConnectionString.hostList(text)));
+    static final Format<String> STANZA = new Format<>(
+            String.class,
+            "name",
+            "letters, digits, '.', '-' and '_'",
+            text -> BackupPlan.of(Map.of("backup.stanza", text)).orElseThrow().stanza());
     static final Format<Long> RATE = new Format<>(
             Long.class, "size per second (MB, GB), or off", CloneOptions.RATE_RULE, CloneOptions::bytesPerSecond);
     static final Format<Path> PATH =

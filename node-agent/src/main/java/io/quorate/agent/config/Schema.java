@@ -105,6 +105,14 @@ final class Schema {
             Format.duration(Duration.ofSeconds(10), Duration.ofHours(24)),
             "5min");
 
+    static final Setting<String> SOURCE_HOSTS =
+            Setting.optional("source.hosts", Scope.SHARED, Format.ADDRESSES, "none, the cluster has its own primary");
+    static final Setting<Boolean> SOURCE_REQUIRE_TLS =
+            Setting.defaulted("source.require_tls", Scope.SHARED, Format.SWITCH, "false");
+    static final Setting<String> SOURCE_STANZA = Setting.optional("source.stanza", Scope.SHARED, Format.STANZA, "none");
+    static final Setting<Path> SOURCE_REPOSITORY = Setting.optional(
+            "source.repository", Scope.SHARED, Format.PATH, "the repository in pgBackRest's configuration file");
+
     static final Setting<Path> HOOKS_ON_ROLE_CHANGE =
             Setting.optional("hooks.on_role_change", Scope.PROGRAM, Format.PATH, "none, no program is called");
     static final Setting<Duration> HOOKS_TIMEOUT = Setting.defaulted(
@@ -212,6 +220,10 @@ final class Schema {
             POSTGRES_CLONE_MAX_RATE,
             POSTGRES_UNRESPONSIVE_TIMEOUT,
             POSTGRES_OVERLOAD_TIMEOUT,
+            SOURCE_HOSTS,
+            SOURCE_REQUIRE_TLS,
+            SOURCE_STANZA,
+            SOURCE_REPOSITORY,
             HOOKS_ON_ROLE_CHANGE,
             HOOKS_TIMEOUT,
             LEASE_DURATION,

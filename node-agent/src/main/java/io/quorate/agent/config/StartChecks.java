@@ -101,13 +101,18 @@ public final class StartChecks {
         if (ofData.isPresent() || program.isEmpty()) {
             return ofData.flatMap(MajorVersions::refusal).map(reason -> "postgres.data: " + reason);
         }
-        ProgramRun run = new Programs().run(List.of(program.get().toString(), "--version"), Map.of(), VERSION_TIMEOUT);
-        if (!run.isSuccess()) {
-            throw new IOException(program.get() + " --version " + run.summary());
-        }
-        return MajorVersions.refusal(PostgresPrograms.versionIn(run.output()))
+        return MajorVersions.refusal(versionOf(program.get()))
                 .map(reason ->
                         program.get() + ": " + reason + ". Install one of these, and put its programs first in PATH");
+    }
+
+    /** Returns the version that a PostgreSQL program prints. */
+    public static String versionOf(Path program) throws IOException, InterruptedException {
+        ProgramRun run = new Programs().run(List.of(program.toString(), "--version"), Map.of(), VERSION_TIMEOUT);
+        if (!run.isSuccess()) {
+            throw new IOException(program + " --version " + run.summary());
+        }
+        return PostgresPrograms.versionIn(run.output());
     }
 
     List<String> run() {

@@ -27,6 +27,10 @@ public final class BlockedClients {
 
     /** Returns false during an election, in which this node may be promoted, or asked for its WAL position over TCP. */
     private static boolean mayHaveOtherPrimary(NodeView view) {
+        if (view.state().isFollowing()) {
+            // Until the source has a primary, it may need this node for the last WAL of a demotion.
+            return FactEvaluation.isPrimaryUp(view);
+        }
         List<NodeRole> others = view.others().values().stream()
                 .filter(SeenStatus::isFresh)
                 .filter(seen ->

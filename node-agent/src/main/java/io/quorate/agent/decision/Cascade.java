@@ -35,6 +35,7 @@ public record Cascade(ClusterView view, NodeId node) {
                 .placementOf(node)
                 .upstream()
                 .filter(upstream -> view.holder()
+                        .or(view::followed)
                         .filter(holder -> !holder.equals(node) && !holder.equals(upstream))
                         .isPresent());
     }
@@ -48,12 +49,15 @@ public record Cascade(ClusterView view, NodeId node) {
     public Optional<String> obstacle(NodeId upstream) {
         Optional<NodeStatus> status = view.fresh(upstream)
                 .filter(seen -> seen.state() == NodeState.STREAMING
-                        && seen.timeline().equals(view.state().primary().map(Promotion::timeline)));
+                        && seen.timeline().equals(view.state().followed().map(Promotion::timeline)));
         if (status.isEmpty() || status.get().leavesSync() || view.state().isInMaintenance(upstream)) {
             return Optional.of(upstream + " is not streaming, is in maintenance mode, or is being stopped or rebuilt");
         }
         if (status.get().replayDelay().isPresent()) {
             return Optional.of(upstream + " has delayed WAL replay");
+        }
+        if (view.state().isFollowing()) {
+            return Optional.empty();
         }
         if (isNeededForCommits()) {
             return Optional.of("commits need this node as a synchronous standby");

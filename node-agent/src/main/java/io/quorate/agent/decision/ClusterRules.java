@@ -64,6 +64,12 @@ public final class ClusterRules {
                     "the new cluster is configured for eager failover: enable it before the first lease grant",
                     SuspicionRules::enable),
             new ClusterRule(
+                    "C18",
+                    "this is a standby cluster: grant no lease",
+                    view -> view.state().isFollowing()
+                            ? Optional.of(new Wait("the cluster follows its source"))
+                            : Optional.empty()),
+            new ClusterRule(
                     "C05",
                     "the cluster has no first primary yet: choose one when every data member has reported whether it has data",
                     view -> FirstPrimary.choose(view.cluster())),

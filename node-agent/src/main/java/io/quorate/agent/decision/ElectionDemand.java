@@ -14,7 +14,7 @@ public enum ElectionDemand {
     OLD_DATA;
 
     public static ElectionDemand of(NodeView view) {
-        if (view.state().lease().isPresent()) {
+        if (view.state().lease().isPresent() || view.state().isFollowing()) {
             boolean isSuspected = view.suspicionOfOtherHolder().isPresent()
                     && view.memory().detectorResult().unreachableEpoch().isPresent();
             return isSuspected ? PROMISE : NONE;

@@ -12,7 +12,9 @@ import io.quorate.common.Remark;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.StandbyCluster;
 import io.quorate.consensus.model.Switchover;
+import io.quorate.consensus.model.SyncReplication;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalHistory;
 import java.util.ArrayList;
@@ -142,6 +144,17 @@ public final class Eligibility {
         boolean isLastReserved = state.lastTimeline()
                 .filter(last -> last.timeline().equals(timeline))
                 .isPresent();
+        Optional<SyncReplication> copies = state.sync()
+                .filter(sync -> state.standby().map(StandbyCluster::since).equals(Optional.of(sync.epoch())));
+        if (copies.isPresent() && !state.isReliedOn(node)) {
+            // A standby cluster has just been promoted, and this node may have another history for the source's
+            // timeline.
+            return isChosen
+                    || state.walHistory()
+                                    .epochOf(timeline)
+                                    .compareTo(copies.get().epoch())
+                            > 0;
+        }
         return isChosen || isLastReserved || !state.walHistory().isFromManualPromotion(timeline);
     }
 

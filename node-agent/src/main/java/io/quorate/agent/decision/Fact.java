@@ -43,6 +43,10 @@ public enum Fact {
             Scope.ENDING_HOLDER,
             "the cluster is being detached with this node's data",
             (view, sync) -> FactEvaluation.isBeingDetached(view)),
+    DEMOTING(
+            Scope.ENDING_HOLDER,
+            "the cluster is being demoted to a standby cluster",
+            (view, sync) -> view.state().isDemoting()),
     RELEASED(
             Scope.ENDED_CLUSTER,
             "the cluster has been detached",

@@ -18,6 +18,7 @@ import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PauseState;
 import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.SourceServer;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.SyncReplication;
 import io.quorate.consensus.model.Timeline;
@@ -38,12 +39,15 @@ final class FactEvaluation {
     /** Returns true if the Raft log records another node as the current primary. */
     static boolean isPrimaryRecorded(NodeView view) {
         return view.state()
-                .primary()
+                .followed()
                 .filter(primary -> !primary.holder().equals(view.self()))
                 .isPresent();
     }
 
     static boolean isPrimaryUp(NodeView view) {
+        if (view.state().isFollowing()) {
+            return view.state().sourceServer().filter(SourceServer::isPrimary).isPresent();
+        }
         return isPrimaryRecorded(view)
                 && view.state()
                         .primary()

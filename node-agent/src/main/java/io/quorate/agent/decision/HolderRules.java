@@ -45,6 +45,11 @@ final class HolderRules {
                     facts -> facts.mayBecomeWritable() && facts.server() == Server.STANDBY,
                     NodeAction.PROMOTE),
             new NodeRule(
+                    "N85",
+                    "an operator is demoting the cluster: shut down PostgreSQL cleanly, and release the lease with the shutdown checkpoint",
+                    facts -> facts.standing() == Standing.MINE_SAFE && facts.isPrimary() && facts.is(Fact.DEMOTING),
+                    NodeAction.SHUT_DOWN),
+            new NodeRule(
                     "N35",
                     "an operator requested a switchover: run a checkpoint, stop PostgreSQL, and release the lease to the target standby",
                     facts -> facts.hasUsableLease() && facts.isPrimary() && facts.is(Fact.HANDOVER_ASKED),

@@ -37,6 +37,16 @@ final class LineageEvaluation {
             return Lineage.NOT_TOLD;
         }
         Optional<Verdict> reported = answer(view).map(UpstreamAnswer::verdict);
+        if (view.state().isFollowing()) {
+            // The source does not reserve its timelines in this Raft log, so the record counts only if the source
+            // cannot be asked.
+            boolean mayUseRecord = reported.isPresent()
+                    || !FactEvaluation.isPrimaryUp(view)
+                    || !view.server().receiver().isStopped();
+            return reported.filter(verdict -> verdict != Verdict.NOT_KNOWN && FactEvaluation.isPrimaryUp(view))
+                    .map(LineageEvaluation::of)
+                    .orElse(mayUseRecord && recorded.get() == Relation.IN_LINE ? Lineage.IN_LINE : Lineage.NOT_TOLD);
+        }
         return switch (recorded.get()) {
             case DIVERGED ->
                 needsUpstreamVerdict(view)
@@ -78,7 +88,7 @@ final class LineageEvaluation {
      * files show which case applies, so the standby waits for the result of the upstream query.
      */
     private static boolean isOnlyReceivedBeyondFork(NodeView view) {
-        Timeline tip = view.state().primary().map(Promotion::timeline).orElseThrow();
+        Timeline tip = view.state().followed().map(Promotion::timeline).orElseThrow();
         Timeline own = view.server().position().orElseThrow().timeline();
         return view.server()
                 .replayLsn()
@@ -98,6 +108,12 @@ final class LineageEvaluation {
         boolean isSettled = reported.filter(verdict -> verdict == Verdict.DIVERGED || verdict == Verdict.WAL_GONE)
                 .isPresent();
         boolean isLate = view.memory().notStreaming().compareTo(queryDelay(view)) > 0;
+        if (view.state().isFollowing()) {
+            return !isSettled
+                    && (isLate
+                            || reported.map(Verdict.INCOMPLETE_RECORD::equals)
+                                    .orElse(view.server().receiver().isStopped()));
+        }
         return !isSettled
                 && switch (recorded.get()) {
                     case DIVERGED ->
@@ -115,7 +131,7 @@ final class LineageEvaluation {
      */
     private static Duration queryDelay(NodeView view) {
         boolean isOff = view.state()
-                .primary()
+                .followed()
                 .map(primary -> view.others().get(primary.holder()))
                 .flatMap(seen -> seen.status().acceptsTls())
                 .filter(acceptsTls -> !acceptsTls)
@@ -130,7 +146,7 @@ final class LineageEvaluation {
         if (!FactEvaluation.isPrimaryRecorded(view) || position.isEmpty()) {
             return Optional.empty();
         }
-        Timeline tip = view.state().primary().map(Promotion::timeline).orElseThrow();
+        Timeline tip = view.state().followed().map(Promotion::timeline).orElseThrow();
         return Optional.of(view.state().relationTo(tip, position.get()));
     }
 
@@ -138,7 +154,7 @@ final class LineageEvaluation {
         return view.memory()
                 .upstreamAnswer()
                 .filter(reported -> view.state()
-                        .primary()
+                        .followed()
                         .filter(primary -> view.server()
                                 .position()
                                 .filter(end -> reported.appliesTo(primary.epoch(), end))
@@ -157,7 +173,7 @@ final class LineageEvaluation {
                 .filter(last -> !timeline.isAfter(last.timeline()))
                 .isPresent();
         boolean isPrimaryElsewhere = view.state()
-                .primary()
+                .followed()
                 .map(primary -> view.others().get(primary.holder()))
                 .flatMap(seen -> seen.status().timeline())
                 .filter(primaryTimeline -> !primaryTimeline.equals(timeline))

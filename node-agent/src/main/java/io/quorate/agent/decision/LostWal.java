@@ -156,7 +156,7 @@ public final class LostWal {
      */
     public static boolean isOnUnreportedTimeline(
             ClusterState state, ServerObservation server, Optional<FlushedWal> known) {
-        return known.filter(flushed -> flushed.appliesTo(server))
+        return known.filter(flushed -> flushed.appliesTo(server) && !state.isFollowing())
                 .flatMap(flushed -> server.position()
                         .map(WalPosition::timeline)
                         .filter(now -> now.isAfter(flushed.position().timeline())))

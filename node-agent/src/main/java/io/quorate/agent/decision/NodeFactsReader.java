@@ -60,7 +60,7 @@ public final class NodeFactsReader {
      */
     public static NodeFacts read(NodeView view, SyncWork sync) {
         Standing standing = standing(view);
-        Optional<Promotion> primary = view.state().primary();
+        Optional<Promotion> primary = view.state().followed();
         return new NodeFacts(
                 standing,
                 server(view, standing),
@@ -90,7 +90,8 @@ public final class NodeFactsReader {
             return Standing.NO_MEMBER;
         }
         if (view.state().lease().isEmpty()) {
-            return Standing.VACANT;
+            // The source takes the place of the lease holder, but a stop of the cluster does not wait for it.
+            return view.state().isFollowing() && !view.state().pause().isStopped() ? Standing.OTHERS : Standing.VACANT;
         }
         if (!view.state().lease().get().holder().equals(view.self())) {
             return Standing.OTHERS;

@@ -14,7 +14,6 @@ import io.quorate.consensus.command.UseEagerFailover;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Durability;
-import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
@@ -46,7 +45,7 @@ final class SuspicionRules {
         if (!view.isEagerFailoverConfigured()
                 || state.settings().eagerFailover()
                 || state.policies().number() > 0
-                || !state.lastEpoch().equals(Epoch.NONE)) {
+                || state.hasHadLease()) {
             return Optional.empty();
         }
         return Optional.of(

@@ -77,7 +77,7 @@ public final class Coordinator {
         // The first Raft log format does not have this setting, so rule C12 records it later.
         this.bootstrapCommand = bootstrapCommand instanceof FoundCluster first
                 ? new FoundCluster(
-                        first.cluster(), first.members(), first.settings().withEagerFailover(false))
+                        first.cluster(), first.members(), first.settings().withEagerFailover(false), first.source())
                 : bootstrapCommand;
         this.log = log;
         this.journal = journal;

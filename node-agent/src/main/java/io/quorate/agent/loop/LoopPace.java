@@ -56,11 +56,13 @@ final class LoopPace {
         }
         Duration untilDue = isHolder(view)
                 ? Collections.min(holderTimers)
-                : view.state()
-                        .settings()
-                        .renewalInterval()
-                        .plus(SuspicionMonitor.OVERDUE)
-                        .minus(sinceRenewal.elapsed());
+                : view.state().isFollowing()
+                        ? LONGEST_WAIT
+                        : view.state()
+                                .settings()
+                                .renewalInterval()
+                                .plus(SuspicionMonitor.OVERDUE)
+                                .minus(sinceRenewal.elapsed());
         // A timer that stays due must not make the loop spin.
         if (untilDue.compareTo(Duration.ZERO) > 0) {
             planned = Collections.min(List.of(untilDue, LONGEST_WAIT));
@@ -83,7 +85,7 @@ final class LoopPace {
     private static boolean isSteady(NodeView view) {
         ClusterState state = view.state();
         return view.isCaughtUp()
-                && state.established().isPresent()
+                && (state.established().isPresent() || state.isFollowing())
                 && state.switchover().isEmpty()
                 && !state.settings().eagerFailover()
                 && view.memory().operation().isEmpty()

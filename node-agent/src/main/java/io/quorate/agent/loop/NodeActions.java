@@ -286,7 +286,7 @@ final class NodeActions {
 
     private boolean stopReceiver(NodeView view) {
         Epoch after = view.state().lastEpoch();
-        boolean hasNoHolder = view.state().lease().isEmpty();
+        boolean hasNoHolder = view.state().lease().isEmpty() && !view.state().isFollowing();
         Operation name = OperationCode.STOP_WAL_RECEIVER.operation();
         memory.operationStarted(name, false);
         // While no node holds the lease, promise the next epoch, so that no WAL from an earlier epoch is received any

@@ -55,7 +55,9 @@ final class PollingRate {
         boolean isExitNear = memory.orphaned()
                 .filter(time -> time.compareTo(MAX_FOR_EXIT) < 0)
                 .isPresent();
-        awaitsPromise.track(state.lease().isEmpty() && memory.promise().isEmpty());
+        awaitsPromise.track(state.lease().isEmpty()
+                && !state.isFollowing()
+                && memory.promise().isEmpty());
         boolean isPromiseAwaited =
                 awaitsPromise.isRunning() && awaitsPromise.elapsed().compareTo(MAX_FOR_PROMISE) < 0;
         boolean isTarget =

@@ -163,7 +163,8 @@ final class PromoteOperation {
         if (refusal.isPresent()) {
             return ActionResult.failed(refusal.get());
         }
-        if (view.state().history().isEmpty()) {
+        // A standby cluster has the roles and databases of its source.
+        if (view.state().history().isEmpty() && view.state().standby().isEmpty()) {
             ActionResult<Void> prepared = parts.server().prepareForClients(PREPARATION);
             if (prepared instanceof ActionResult.Failed<Void> failed) {
                 return ActionResult.failed(failed.reason());

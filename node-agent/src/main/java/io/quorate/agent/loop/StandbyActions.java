@@ -152,7 +152,8 @@ final class StandbyActions {
             return ActionResult.failed(failed.reason());
         }
         ActionResult<WalPosition> result = server.stopReceiver(epoch, SHORT);
-        boolean isPromise = suspicion.isPresent() || view.state().lease().isEmpty();
+        boolean isPromise = suspicion.isPresent()
+                || (view.state().lease().isEmpty() && !view.state().isFollowing());
         return isPromise && result instanceof ActionResult.Done<WalPosition> done
                 ? new WalCheck(parts, view)
                         .beforePromise(done.value())
@@ -231,7 +232,8 @@ final class StandbyActions {
         boolean isSame = lastAnswer.equals(Optional.of(answer));
         lastAnswer = Optional.of(answer);
         readyInARow = answer.verdict() == Verdict.READY && isSame ? readyInARow + 1 : 0;
-        if (!answer.reason().equals(lastReason)) {
+        if (!answer.reason().equals(lastReason)
+                && !(upstream.isSource() && answer.verdict() == Verdict.READY && !isSame)) {
             lastReason = answer.reason();
             LOG.atWarn()
                     .addKeyValue("node", self)

@@ -10,6 +10,7 @@ import io.quorate.agent.observation.SeenStatus;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.SourceServer;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -78,11 +79,12 @@ final class StatusPublisher {
 
     /** Returns true if another node is recorded as the primary and has recently reported that role itself. */
     boolean isPrimaryUp(ClusterState state) {
-        return state.primary()
-                .map(Promotion::holder)
-                .map(parts.statuses().others()::get)
-                .filter(SeenStatus::isFresh)
-                .filter(status -> status.status().role() == NodeRole.PRIMARY)
-                .isPresent();
+        return state.sourceServer().filter(SourceServer::isPrimary).isPresent()
+                || state.primary()
+                        .map(Promotion::holder)
+                        .map(parts.statuses().others()::get)
+                        .filter(SeenStatus::isFresh)
+                        .filter(status -> status.status().role() == NodeRole.PRIMARY)
+                        .isPresent();
     }
 }

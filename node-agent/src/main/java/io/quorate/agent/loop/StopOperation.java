@@ -338,9 +338,12 @@ final class StopOperation {
             return;
         }
         boolean isWithCluster = view.state().pause().isStopped();
+        boolean completesDemotion = state().isDemoting()
+                && !isWithCluster
+                && view.server().process().isPrimary();
         ProposalOutcome outcome = new FinalRelease(parts, proposals, epoch)
                 .send(
-                        Optional.of(end).filter(this::isHeldElsewhere),
+                        Optional.of(end).filter(last -> completesDemotion || isHeldElsewhere(last)),
                         Optional.of(parts.self()).filter(self -> isWithCluster),
                         isWithCluster ? "the cluster was stopped" : "the node was stopped");
         String otherwise = state().release().isPresent()

@@ -27,7 +27,7 @@ final class UpstreamTrial {
     }
 
     void update(NodeView view) {
-        Optional<NodeId> primary = view.state().primary().map(Promotion::holder);
+        Optional<NodeId> primary = view.state().followed().map(Promotion::holder);
         Optional<NodeId> upstream = view.server().receiver().upstream();
         boolean isCascading = upstream.isPresent() && !upstream.equals(primary);
         Optional<Lsn> before = received;
@@ -36,6 +36,9 @@ final class UpstreamTrial {
                 && received.equals(before)
                 && primary.map(view.others()::get)
                         .flatMap(seen -> seen.status().lsn())
+                        .or(() -> view.state()
+                                .sourceServer()
+                                .map(server -> server.position().lsn()))
                         .flatMap(end -> received.filter(end::isAfter))
                         .isPresent());
         if (stalled.elapsed().compareTo(StandbySelection.MAX_STALL_TIME) > 0) {

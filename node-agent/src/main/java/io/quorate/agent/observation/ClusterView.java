@@ -6,6 +6,8 @@ import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.Source;
+import io.quorate.consensus.model.SourceServer;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalHistory;
 import io.quorate.consensus.model.WalPosition;
@@ -54,12 +56,17 @@ public record ClusterView(ClusterState state, Map<NodeId, SeenStatus> statuses, 
                         .isPresent());
     }
 
+    /** Returns what the standbys are to stream from: the {@link #primary}, or the source of a standby cluster. */
+    public Optional<NodeId> followed() {
+        return primary().or(() -> state.sourceServer().map(server -> Source.NODE));
+    }
+
     /** Returns true if the node is streaming from the current primary, directly or through its configured upstream. */
     public boolean streamsFromPrimary(NodeId node) {
-        return primary().isPresent()
+        return followed().isPresent()
                 && fresh(node)
                         .filter(status -> status.state() == NodeState.STREAMING)
-                        .filter(status -> status.upstream().equals(primary())
+                        .filter(status -> status.upstream().equals(followed())
                                 || cascadesFrom(node)
                                         .filter(this::streamsFromPrimary)
                                         .isPresent())
@@ -106,7 +113,9 @@ public record ClusterView(ClusterState state, Map<NodeId, SeenStatus> statuses, 
      * if the member is not on the primary's timeline history.
      */
     public Optional<Long> lagOf(NodeId node) {
-        Optional<WalPosition> ahead = primary().flatMap(this::positionOf);
+        Optional<WalPosition> ahead = primary()
+                .flatMap(this::positionOf)
+                .or(() -> state.sourceServer().map(SourceServer::position));
         Optional<WalPosition> behind = positionOf(node);
         if (ahead.isEmpty()
                 || behind.isEmpty()

@@ -6,6 +6,7 @@ import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Source;
 import io.quorate.consensus.transport.HostName;
 import java.util.Map;
 import java.util.Optional;
@@ -42,28 +43,50 @@ public record Upstream(
      * @throws java.util.NoSuchElementException if no primary is recorded, or it is no longer a member
      */
     public static Upstream of(ClusterState state, Map<NodeId, SeenStatus> others) {
-        return of(state.primary().orElseThrow().holder(), state, others);
+        return of(state.followed().orElseThrow().holder(), state, others);
     }
 
     /** Returns a data member as the source of a clone, with the epoch of the recorded primary. */
     public static Upstream of(NodeId node, ClusterState state, Map<NodeId, SeenStatus> others) {
-        return of(node, state, others, state.primary().orElseThrow().epoch());
+        return of(node, state, others, state.followed().orElseThrow().epoch());
     }
 
     /** Returns a data member's server with the given epoch, whether or not there is a primary. */
     public static Upstream of(NodeId node, ClusterState state, Map<NodeId, SeenStatus> others, Epoch epoch) {
+        if (state.isFollowing() && node.equals(Source.NODE)) {
+            return at(
+                    node,
+                    state.sourceServer().orElseThrow().address(),
+                    epoch,
+                    state.standby().orElseThrow().source().requiresTls(),
+                    0);
+        }
         Member member = Optional.ofNullable(state.members().get(node)).orElseThrow();
-        int colon = member.postgresAddress().lastIndexOf(':');
-        String host = member.postgresAddress().substring(0, colon).replaceAll("[\\[\\]]", "");
-        return new Upstream(
+        return at(
                 node,
-                host,
-                Integer.parseInt(member.postgresAddress().substring(colon + 1)),
+                member.postgresAddress(),
                 epoch,
                 Optional.ofNullable(others.get(node))
                         .flatMap(seen -> seen.status().acceptsTls())
                         .orElse(false),
                 state.lease().map(Lease::renewals).orElse(0L));
+    }
+
+    /** Returns the server at an address of the form {@code host:port}. */
+    public static Upstream at(NodeId node, String address, Epoch epoch, boolean acceptsTls, long renewals) {
+        int colon = address.lastIndexOf(':');
+        return new Upstream(
+                node,
+                address.substring(0, colon).replaceAll("[\\[\\]]", ""),
+                Integer.parseInt(address.substring(colon + 1)),
+                epoch,
+                acceptsTls,
+                renewals);
+    }
+
+    /** Returns true for a host of a standby cluster's source, where a slot with this node's name belongs to another node. */
+    public boolean isSource() {
+        return node.equals(Source.NODE);
     }
 
     /** Returns a copy that specifies whether the upstream is known to accept TLS. */

@@ -14,6 +14,7 @@ import io.quorate.proto.v1.PeerServiceGrpc;
 import io.quorate.proto.v1.PoolServiceGrpc;
 import io.quorate.proto.v1.RetainedServiceGrpc;
 import io.quorate.proto.v1.ScheduleServiceGrpc;
+import io.quorate.proto.v1.StandbyClusterServiceGrpc;
 import io.quorate.proto.v1.StandbyImageServiceGrpc;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -31,6 +32,7 @@ final class Permissions {
         allow(EnumSet.of(NODE), StandbyImageServiceGrpc.SERVICE_NAME, List.of("ReadImage"));
         allow(EnumSet.of(NODE), DeclareDownServiceGrpc.SERVICE_NAME, List.of("ProbeMember"));
         allow(EnumSet.of(OPERATOR), DeclareDownServiceGrpc.SERVICE_NAME, List.of("DeclareDown"));
+        allow(EnumSet.of(OPERATOR), StandbyClusterServiceGrpc.SERVICE_NAME, List.of("Promote", "Demote", "Forget"));
         allow(EnumSet.of(OPERATOR), ScheduleServiceGrpc.SERVICE_NAME, List.of("AddScheduled", "CancelScheduled"));
         allow(
                 EnumSet.of(OPERATOR),

@@ -74,9 +74,7 @@ public final class BackupChoice {
     private static void requireWalSource(
             ClusterState state, ArchiveContinuity.Backup backup, ArchivedWal wal, PrimaryFacts primary)
             throws OperationNotStarted {
-        boolean readsArchive = RestoreCommand.of(
-                        state.postgresSettings().settings().parameters())
-                .isPresent();
+        boolean readsArchive = RestoreCommand.of(state).isPresent();
         if (!readsArchive && primary.oldestSegment() > wal.number(backup.stopSegment()) + 1) {
             throw new OperationNotStarted("no backup can be used: " + RestoreCommand.PARAMETER
                     + " is off, and the primary has removed the WAL after backup "
@@ -88,7 +86,7 @@ public final class BackupChoice {
 
     private static Optional<BackupPlan> planOf(ClusterState state) throws OperationNotStarted {
         try {
-            return BackupPlan.of(state.postgresSettings().settings().parameters());
+            return BackupPlan.forStandbys(state);
         } catch (IllegalArgumentException e) {
             throw new OperationNotStarted(String.valueOf(e.getMessage()));
         }
@@ -123,12 +121,12 @@ public final class BackupChoice {
 
     /** Also rejects a backup from before the cluster's first promotion, which lacks the roles that the agent needs. */
     private static boolean isOnRecordedHistory(StoredBackup backup, ClusterState state) {
-        Timeline tip = state.primary().orElseThrow().timeline();
+        Timeline tip = state.followed().orElseThrow().timeline();
         return state.systemIdentifier().equals(Optional.of(backup.system()))
                 && backup.walEnd()
                         .filter(end -> state.relationTo(tip, end) == WalHistory.Relation.IN_LINE)
-                        .filter(end ->
-                                !state.walHistory().epochOf(end.timeline()).equals(Epoch.NONE))
+                        .filter(end -> state.isFollowing()
+                                || !state.walHistory().epochOf(end.timeline()).equals(Epoch.NONE))
                         .isPresent();
     }
 

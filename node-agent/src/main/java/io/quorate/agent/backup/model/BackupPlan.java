@@ -2,12 +2,15 @@ package io.quorate.agent.backup.model;
 
 import io.quorate.agent.backup.schedule.CronSchedule;
 import io.quorate.agent.postgres.config.RepositoryTimeout;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Source;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -78,6 +81,34 @@ public record BackupPlan(
                         schedule(parameters, VERIFICATION),
                         Optional.ofNullable(parameters.get(KEEP)).map(Integer::valueOf),
                         "on".equals(parameters.get(FROM_STANDBY)),
+                        RepositoryTimeout.of(parameters)));
+    }
+
+    /** Returns the repository from which standbys read: that of the source while the cluster follows one, and else its own. */
+    public static Optional<BackupPlan> forStandbys(ClusterState state) {
+        Map<String, String> parameters = state.postgresSettings().settings().parameters();
+        return state.isFollowing() ? ofSource(state.standby().orElseThrow().source(), parameters) : of(parameters);
+    }
+
+    /** Returns the source's repository. It is read with the cluster's own pgBackRest configuration file and timeout. */
+    public static Optional<BackupPlan> ofSource(Source source, Map<String, String> parameters) {
+        Map<String, String> location = new HashMap<>(Map.of(STANZA, source.stanza(), REPOSITORY, source.repository()));
+        location.values().removeIf(String::isEmpty);
+        if (!invalidValues(location).isEmpty()) {
+            throw new IllegalArgumentException(
+                    "invalid stanza \"" + source.stanza() + "\" or repository \"" + source.repository()
+                            + "\" of the source: expected a stanza name, and optionally an absolute path");
+        }
+        return of(location)
+                .map(plan -> new BackupPlan(
+                        plan.stanza,
+                        plan.repository,
+                        Optional.ofNullable(parameters.get(CONFIG)),
+                        plan.full,
+                        plan.incremental,
+                        plan.verification,
+                        plan.keep,
+                        false,
                         RepositoryTimeout.of(parameters)));
     }
 

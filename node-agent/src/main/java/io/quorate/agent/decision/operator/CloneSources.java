@@ -10,6 +10,7 @@ import io.quorate.consensus.model.Layout;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Source;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -40,6 +41,9 @@ public final class CloneSources {
 
     /** Returns why the target cannot be cloned from the source, or empty if it can. */
     public static Optional<String> refusal(ClusterView view, NodeId target, NodeId source) {
+        if (view.state().isFollowing() && source.equals(Source.NODE)) {
+            return Optional.empty();
+        }
         List<String> others = view.dataMembersExcept(Optional.of(target)).stream()
                 .map(member -> member.id().name())
                 .toList();

@@ -40,6 +40,7 @@ final class ClusterProblems {
             ClusterProblems::notBootstrapped,
             ClusterProblems::minority,
             ClusterProblems::detached,
+            ClusterProblems::source,
             ClusterProblems::noPrimary,
             ClusterProblems::paused,
             ClusterProblems::switchoverPending,
@@ -90,6 +91,20 @@ final class ClusterProblems {
         });
     }
 
+    /** Reports once what the nodes have found on the source hosts. */
+    private static Stream<Finding> source(ClusterView view, AnswerSource source) {
+        ProblemCode code = view.state().isFollowing() ? ProblemCode.SOURCE_UNAVAILABLE : ProblemCode.SOURCE_IS_PRIMARY;
+        return Stream.concat(
+                when(ProblemCode.DEMOTING, view.state().isDemoting(), "the cluster is being demoted"),
+                view.state().members().keySet().stream()
+                        .flatMap(node -> view.fresh(node).stream())
+                        .flatMap(status -> status.remarks().problems().stream()
+                                .filter(problem -> problem.code() == code)
+                                .map(problem -> Finding.ofCluster(
+                                        code, "according to " + status.node() + ", " + problem.text())))
+                        .limit(1));
+    }
+
     private static Finding detaching(ClusterView view, NodeId holder, String what) {
         Finding finding = Finding.ofCluster(ProblemCode.DETACHING, holder, what);
         String cancelHint = "run 'clusterctl detach --cancel' to keep the cluster under Quorate";
@@ -106,6 +121,7 @@ final class ClusterProblems {
         ClusterState state = view.state();
         if (!state.isBootstrapped()
                 || view.primary().isPresent()
+                || state.isFollowing()
                 || state.release().isPresent()) {
             return Stream.empty();
         }
@@ -271,7 +287,7 @@ final class ClusterProblems {
     private static Stream<Finding> policyPending(ClusterView view, AnswerSource source) {
         return when(
                 ProblemCode.POLICY_PENDING,
-                view.state().policies().isPending(),
+                view.state().policies().isPending() && !view.state().isFollowing(),
                 "version " + view.state().policies().number() + " of the policy is not active yet");
     }
 

@@ -117,7 +117,7 @@ final class MemberProblems {
     }
 
     private static Stream<Finding> doesNotStream(ClusterView view, Member member, NodeStatus status) {
-        Optional<NodeId> primary = view.primary();
+        Optional<NodeId> primary = view.followed();
         if (primary.isEmpty() || !member.isData() || primary.get().equals(member.id())) {
             return Stream.empty();
         }
@@ -233,6 +233,8 @@ final class MemberProblems {
 
     private static Stream<Finding> reportedProblems(ClusterView view, Member member, NodeStatus status) {
         return status.remarks().problems().stream()
+                .filter(problem -> problem.code() != ProblemCode.SOURCE_UNAVAILABLE
+                        && problem.code() != ProblemCode.SOURCE_IS_PRIMARY)
                 .filter(problem -> !isPossibleSuccessor(view, member)
                         || !status.notElectable().equals(Optional.of(problem)))
                 .map(problem -> Finding.of(member.id(), problem))
@@ -245,7 +247,7 @@ final class MemberProblems {
     /** Reports the node's last failure, unless another problem already gives it as the cause. */
     private static Stream<Finding> lastFailure(ClusterView view, Member member, NodeStatus status) {
         boolean isHolder = view.holder().filter(member.id()::equals).isPresent();
-        boolean isAlreadyReported = view.primary().isEmpty()
+        boolean isAlreadyReported = view.followed().isEmpty()
                 ? isHolder
                 : status.state() != NodeState.STREAMING
                         && doesNotStream(view, member, status).findAny().isPresent();
@@ -278,6 +280,7 @@ final class MemberProblems {
     /** Returns true after a forced failover or a quorum recovery, which can lose commits without a recorded loss. */
     private static boolean hasAcceptedLoss(ClusterView view) {
         return view.state().recovery() > 0
+                || view.state().isFollowing()
                 || view.state().history().stream()
                         .anyMatch(promotion ->
                                 LegacyText.promotionCause(promotion.reason()) == PromotionCause.FORCED_FAILOVER);

@@ -114,8 +114,14 @@ public final class LiveSettings {
     private boolean writeUpstream(Upstream upstream, String name) throws IOException, OperationFailed {
         promise.requireAllowed(upstream);
         boolean isOtherEpoch = writeEpoch(upstream.epoch());
-        String slot = upstream.isStandby() ? "" : UpstreamConfig.slotOf(settings.node(), cluster.moves());
-        String text = UpstreamConfig.streaming(slot, name, upstream, files.passwords());
+        String slot = upstream.isStandby() || upstream.isSource()
+                ? ""
+                : UpstreamConfig.slotOf(settings.node(), cluster.moves());
+        // The source may have a synchronous standby with this node's name, for which this node must not acknowledge
+        // commits.
+        String prefix = upstream.isSource() ? "standby." : "";
+        String text = UpstreamConfig.streaming(slot, prefix + name, upstream, files.passwords())
+                + cluster.standby().map(UpstreamConfig::demotion).orElse("");
         synchronized (this) {
             writer.writeChangedForThisRun(files.standbySlots(), "");
             return writer.writeChangedForThisRun(files.upstream(), text) || isOtherEpoch;

@@ -38,6 +38,10 @@ public final class ManagedFiles {
             "wal_retrieve_retry_interval = '100ms'",
             "wal_sender_timeout = '5s'");
 
+    /** The parameters with which a copy of a source would change that source's WAL archive. */
+    public static final Set<String> ARCHIVING = Set.of(
+            "archive_mode", "archive_command", "archive_library", "archive_cleanup_command", "recovery_end_command");
+
     private static final Logger LOG = LoggerFactory.getLogger(ManagedFiles.class);
 
     private final ServerContext context;
@@ -50,7 +54,7 @@ public final class ManagedFiles {
         context.writer().makeDirectory(context.files().state());
         context.writer().makeDirectory(context.files().socketDirectory());
         context.writer().makeDirectory(context.files().logDirectory());
-        context.userFiles().createIfMissing();
+        context.userFiles().createIfMissing(context.cluster().standby().isPresent() ? ARCHIVING : Set.of());
         context.userFiles().requireReadable();
         if (Files.notExists(context.files().config())) {
             prepareFirstStart();
@@ -172,6 +176,13 @@ public final class ManagedFiles {
     public void cleanAutoConfig(Path data) throws IOException {
         ForeignSettings foreign = new ForeignSettings(context);
         rewriteAutoConfig(data, AutoConfig::clean).forEach(foreign::reportReset);
+        if (context.cluster().isFollowing()) {
+            rewriteAutoConfig(data, text -> AutoConfig.without(text, setting -> ARCHIVING.contains(setting.name())))
+                    .forEach(removed -> LOG.atWarn()
+                            .log(
+                                    "removed {} from postgresql.auto.conf, because it may name the source's WAL archive",
+                                    removed.name()));
+        }
     }
 
     void removeFromAutoConfig(String name) throws IOException {

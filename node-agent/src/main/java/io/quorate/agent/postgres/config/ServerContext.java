@@ -19,6 +19,11 @@ import io.quorate.agent.postgres.session.Secrets;
 import io.quorate.agent.postgres.session.ServerSessions;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.agent.postgres.wal.HistoryFiles;
+import io.quorate.agent.postgres.wal.TimelineHistory;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.SourceServer;
+import java.io.IOException;
+import java.util.Optional;
 
 /** Holds the components that all operations on one server share. */
 public record ServerContext(
@@ -81,5 +86,22 @@ public record ServerContext(
     /** Returns the name of this node's replication slot on the primary. */
     public String ownSlot() {
         return UpstreamConfig.slotOf(settings.node(), cluster.moves());
+    }
+
+    /** Returns a message if this node and a source have used one timeline number for two promotions, which pg_rewind can overlook. */
+    public Optional<String> historyConflict(TimelineHistory upstream) throws IOException {
+        return cluster.standby().isEmpty()
+                ? Optional.empty()
+                : history.newest()
+                        .flatMap(upstream::conflictWith)
+                        .map(
+                                timeline -> "timeline " + timeline
+                                        + " has another history on this node than on its upstream, so the node needs a new clone");
+    }
+
+    /** Works like {@link #historyConflict} for the source's history as the Raft log records it. */
+    public Optional<String> conflictWithSource() throws IOException {
+        Optional<SourceServer> source = cluster.get().flatMap(ClusterState::sourceServer);
+        return source.isPresent() ? historyConflict(TimelineHistory.of(source.get())) : Optional.empty();
     }
 }

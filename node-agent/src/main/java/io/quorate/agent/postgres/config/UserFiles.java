@@ -50,6 +50,11 @@ public final class UserFiles {
     }
 
     public void createIfMissing() throws IOException {
+        createIfMissing(Set.of());
+    }
+
+    /** Creates the files without the given parameters, which belong to the source of a standby cluster. */
+    void createIfMissing(Set<String> ofSource) throws IOException {
         PreviousConfigFiles former = new PreviousConfigFiles(files);
         PostgresSettings clusterWide = shared.recorded().settings();
         if (Files.notExists(settings.userConfig())) {
@@ -59,7 +64,8 @@ public final class UserFiles {
                     source.isReadable()
                             ? commentOutOverridden(
                                     ConfigTree.flatten(source.file()) + commandLine(former),
-                                    clusterWide.parameters().keySet())
+                                    clusterWide.parameters().keySet(),
+                                    ofSource)
                             : "# Your own PostgreSQL settings.\n");
         }
         if (Files.notExists(settings.userHba())) {
@@ -111,12 +117,14 @@ public final class UserFiles {
      * Cluster-wide parameters are commented out as well: they would take effect again on this node alone when they are
      * removed from the cluster-wide settings.
      */
-    private static String commentOutOverridden(String text, Set<String> clusterWide) {
+    private static String commentOutOverridden(String text, Set<String> clusterWide, Set<String> ofSource) {
         StringBuilder kept = new StringBuilder();
         for (String line : ConfigText.lines(text)) {
             String name = ConfigText.nameIn(line).orElse("");
             if (OwnedSettings.includes(name)) {
                 kept.append("# Now managed by Quorate: ");
+            } else if (ofSource.contains(name)) {
+                kept.append("# Not taken over from the source: ");
             } else if (clusterWide.contains(name)) {
                 kept.append(CLUSTER_WIDE_PREFIX);
             }

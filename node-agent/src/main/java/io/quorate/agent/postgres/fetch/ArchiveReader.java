@@ -70,10 +70,7 @@ public final class ArchiveReader {
 
     /** Returns the command that is currently configured, or empty if there is no archive to read. */
     public static Optional<RestoreCommand> command(ServerContext context) {
-        return context.cluster()
-                .get()
-                .flatMap(state ->
-                        RestoreCommand.of(state.postgresSettings().settings().parameters()));
+        return context.cluster().get().flatMap(RestoreCommand::of);
     }
 
     /**
@@ -138,7 +135,7 @@ public final class ArchiveReader {
         RestoreCommand command =
                 command(context).orElseThrow(() -> new SegmentUnavailable(name, "no archive is configured"));
         SegmentCheck check = new SegmentCheck(context.cluster().get().orElseThrow(), segmentBytes);
-        if (check.state().primary().isEmpty()) {
+        if (check.state().followed().isEmpty()) {
             throw new OperationFailed("the cluster has no primary");
         }
         if (!check.isOnRecordedHistory(name)) {

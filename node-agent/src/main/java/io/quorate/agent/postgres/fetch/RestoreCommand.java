@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.fetch;
 
 import io.quorate.agent.backup.model.BackupPlan;
+import io.quorate.consensus.model.ClusterState;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,6 +45,14 @@ public sealed interface RestoreCommand {
         } catch (IllegalArgumentException reportedByBackupSchedule) {
             return Optional.empty();
         }
+    }
+
+    /** Works like {@link #of(Map)}, but a standby cluster reads the repository of its source. */
+    static Optional<RestoreCommand> of(ClusterState state) {
+        Map<String, String> parameters = state.postgresSettings().settings().parameters();
+        return state.isFollowing() && !parameters.containsKey(PARAMETER)
+                ? BackupPlan.forStandbys(state).map(Repository::new)
+                : of(parameters);
     }
 
     /** Returns a message if the operator's command is invalid. */

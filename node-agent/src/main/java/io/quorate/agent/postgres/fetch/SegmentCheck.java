@@ -25,7 +25,7 @@ record SegmentCheck(ClusterState state, long segmentBytes) {
         WalPosition end = new WalPosition(
                 WalSegments.timeline(name),
                 new Lsn(WalSegments.start(name, segmentBytes).value() + segmentBytes));
-        return state.primary()
+        return state.followed()
                 .map(primary -> switch (state.relationTo(primary.timeline(), end)) {
                     case IN_LINE, BEFORE_RECORDS -> true;
                     case DIVERGED, NOT_TOLD -> false;

@@ -153,6 +153,10 @@ public final class UpstreamProbe {
             upstreamEnd = StandbyPosition.of(session);
             upstreamHistory = history(session, upstreamEnd.timeline());
         }
+        Optional<String> conflict = context.historyConflict(upstreamHistory);
+        if (conflict.isPresent()) {
+            return answer(end, Verdict.DIVERGED, conflict.get());
+        }
         Optional<Divergence> divergence =
                 Divergence.between(localHistory(end.timeline()), end, upstreamHistory, upstreamEnd.lsn());
         if (divergence.isPresent()
@@ -237,9 +241,9 @@ public final class UpstreamProbe {
     }
 
     private UpstreamAnswer answerWithSlot(WalPosition end, String from) throws OperationFailed {
-        String slot = context.ownSlot();
+        String slot = upstream.isSource() ? "" : " SLOT " + context.ownSlot();
         try (ServerSession session = open()) {
-            CopyDual unused = session.stream("START_REPLICATION SLOT " + slot + from);
+            CopyDual unused = session.stream("START_REPLICATION" + slot + from);
             return answer(
                     end,
                     Verdict.READY,
@@ -271,7 +275,8 @@ public final class UpstreamProbe {
         }
     }
 
-    private static TimelineHistory history(ServerSession session, Timeline timeline) throws SQLException {
+    /** Reads the history of a timeline through a replication session. */
+    public static TimelineHistory history(ServerSession session, Timeline timeline) throws SQLException {
         boolean isFirst = timeline.number() == 1;
         return isFirst
                 ? TimelineHistory.first()

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.lifecycle;
 
+import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ForeignSettings;
 import io.quorate.agent.postgres.config.ManagedFiles;
@@ -10,9 +11,12 @@ import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.RefusedByServer;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.slots.SlotFiles;
 import io.quorate.agent.postgres.slots.StandbySlots;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
@@ -34,8 +38,13 @@ public final class UpstreamSwitch {
      */
     public void follow(Upstream upstream, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
+        Optional<String> conflict = context.conflictWithSource();
+        if (conflict.isPresent()) {
+            throw new OperationFailed(conflict.get());
+        }
         try {
-            CrossingRecord record = followUnlessBlocked(upstream, deadline);
+            CrossingRecord record = followUnlessBlocked(
+                    upstream, dropSlotsAfterDemotion(deadline) ? Deadline.in(AFTER_RESTART) : deadline);
             if (record.exists()) {
                 record.discard();
                 if (followUnlessBlocked(upstream, Deadline.in(AFTER_RESTART)).exists()) {
@@ -93,6 +102,33 @@ public final class UpstreamSwitch {
             admission.requireReadable(session, deadline);
             return record;
         }
+    }
+
+    /**
+     * Drops the slots once after each demotion, and returns true if that needed a restart. The source does not keep the rows that
+     * they need, and nothing would advance them. PostgreSQL cannot drop a synchronized slot while it runs.
+     */
+    private boolean dropSlotsAfterDemotion(Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        Path done = context.files().state().resolve("slots_dropped_after_epoch.txt");
+        String epoch = context.cluster()
+                .standby()
+                .map(standby -> standby.since() + "\n")
+                .orElse("");
+        if (!context.cluster().isFollowing()
+                || (Files.exists(done) && RawText.read(done).equals(epoch))) {
+            return false;
+        }
+        SlotFiles slots = new SlotFiles(context.files().data(), context.writer());
+        boolean hasSlots = !slots.userSlots().isEmpty();
+        context.writer().write(context.files().slotSynchronization(), "");
+        if (hasSlots) {
+            new ServerStop(context).run(deadline);
+            slots.dropAll();
+            new ServerStart(context).run(Deadline.in(StandbyRestart.REPLAY_STALL_TIMEOUT));
+        }
+        context.writer().write(done, epoch);
+        return hasSlots;
     }
 
     private static boolean isInEffect(SessionObservation observation, Upstream upstream) {

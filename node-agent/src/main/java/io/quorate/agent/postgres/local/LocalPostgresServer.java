@@ -160,6 +160,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     public void updateClusterState(ClusterState state) {
         context.cluster().set(state);
         state.systemIdentifier().ifPresent(own::setClusterSystem);
+        own.allowAdoptionFor(state);
         own.setPreviousSystems(state.previousSystemIdentifiers());
         isHolder = state.lease()
                 .filter(lease -> lease.holder().equals(context.settings().node()))

@@ -15,8 +15,11 @@ import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin;
 import io.quorate.agent.postgres.rejoin.CloneRun;
 import io.quorate.agent.postgres.rejoin.Initialisation;
+import io.quorate.agent.postgres.slots.SlotFiles;
+import io.quorate.consensus.model.ClusterState;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Set;
@@ -43,6 +46,8 @@ public final class DataDirectoryOwnership {
     private volatile Optional<Long> clusterSystem;
     private volatile Set<Long> previousSystems = Set.of();
     private Optional<Long> written;
+    private volatile boolean hasClusterData;
+    private volatile boolean isFollowing;
     private volatile boolean isForeign;
     private volatile boolean isUnadoptable;
     private String lastWarning = "";
@@ -249,8 +254,21 @@ public final class DataDirectoryOwnership {
                 && !hasHadData()
                 && present.isPresent()
                 && !isOtherSystem(present)
-                && fence.hasNoSignalFiles()
+                && (isStandby() ? hasClusterData : fence.hasNoSignalFiles() && !isFollowing)
                 && processFinder.get().all().isEmpty();
+    }
+
+    private boolean isStandby() {
+        return Files.isRegularFile(files.data().resolve("standby.signal"));
+    }
+
+    /**
+     * Allows the adoption of a standby once the cluster has data. A standby cluster adopts nothing else, because a stopped primary
+     * may be its source in a restart.
+     */
+    public void allowAdoptionFor(ClusterState state) {
+        isFollowing = state.isFollowing();
+        hasClusterData = state.systemIdentifier().isPresent();
     }
 
     private boolean hasHadData() throws IOException {
@@ -270,8 +288,15 @@ public final class DataDirectoryOwnership {
         if (!isForeign) {
             return;
         }
+        boolean wasStandby = isStandby();
+        if (hasClusterData) {
+            // These slots served the former cluster manager or its primary, and nothing would advance them on a
+            // standby.
+            new SlotFiles(files.data(), writer).dropAll();
+        }
         fence.restore();
-        if (!processFinder.get().all().isEmpty()) {
+        // A standby keeps the fence, because its next start would otherwise be writable.
+        if (!wasStandby && !processFinder.get().all().isEmpty()) {
             fence.removePermanently();
             throw new OperationNotStarted("a server has just been started in " + files.data()
                     + " outside Quorate, and is left untouched. If it is read-only, restart it");
@@ -327,6 +352,14 @@ public final class DataDirectoryOwnership {
                     "has no Quorate fence: it was detached by an earlier Quorate version, or was placed there manually";
             hint =
                     "to continue with this data on all nodes, use 'clusterctl restore --directory' (see restore-without-primary.md in the manual); otherwise ";
+        } else if (mayAdopt && (hasClusterData || isFollowing)) {
+            origin = "has not been adopted yet";
+            hint = isFollowing && !isStandby()
+                    ? "it is adopted when its server has stopped and the cluster has been promoted; otherwise "
+                    : "stop its server and the program that manages it, so that it is adopted; otherwise ";
+        } else if (hasClusterData) {
+            origin = "existed before Quorate was set up";
+            hint = "to use it as a standby, set postgres.adopt to true and restart the agent; otherwise ";
         } else {
             origin = "existed before Quorate was set up";
             hint = mayAdopt && isServerRunning

@@ -118,7 +118,7 @@ final class BaseBackup implements CloneSource {
         if (maxRate > 0) {
             arguments.add("--max-rate=" + maxRate / 1024 + "k");
         }
-        if (isPrimary() && hasFreeSlot(deadline)) {
+        if (isPrimary() && !upstream.isSource() && hasFreeSlot(deadline)) {
             arguments.add("--slot=" + context.ownSlot());
         }
         return arguments;

@@ -140,9 +140,7 @@ final class RebuildRun {
 
     /** Names the cheaper repair for a restored backup that may not read the repository's WAL. */
     private String resetHint() {
-        boolean readsArchive = RestoreCommand.of(
-                        cluster.state().postgresSettings().settings().parameters())
-                .isPresent();
+        boolean readsArchive = RestoreCommand.of(cluster.state()).isPresent();
         return readsArchive || !record.copied().contains(Kind.BACKUP)
                 ? ""
                 : "'clusterctl settings set --reset " + RestoreCommand.PARAMETER + "', or ";
@@ -188,8 +186,10 @@ final class RebuildRun {
     }
 
     private List<Upstream> otherServers() {
-        return cluster.dataMembersExcept(Optional.of(self)).stream()
-                .map(member -> Upstream.of(member.id(), cluster.state(), cluster.statuses()))
+        return Stream.concat(
+                        Stream.of(primary).filter(Upstream::isSource),
+                        cluster.dataMembersExcept(Optional.of(self)).stream()
+                                .map(member -> Upstream.of(member.id(), cluster.state(), cluster.statuses())))
                 .toList();
     }
 }

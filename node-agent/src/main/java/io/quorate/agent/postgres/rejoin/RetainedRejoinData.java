@@ -4,6 +4,7 @@ import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileTree;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.consensus.model.Source;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -62,6 +63,11 @@ public final class RetainedRejoinData {
      * @param text the content of its summary; empty if there is none
      */
     record RetainedCopy(Path path, long bytes, String text) {
+        /** Returns false for WAL that was discarded to follow a source, because its commits may have been acknowledged. */
+        boolean isRemovable() {
+            return holdsWal() && !text.contains("rewind to " + Source.NODE);
+        }
+
         Optional<DivergenceSummary> summary() {
             return DivergenceSummary.parse(text);
         }
@@ -163,7 +169,7 @@ public final class RetainedRejoinData {
             if (total <= quota) {
                 return;
             }
-            if (oldest.holdsWal() && !spared.equals(Optional.of(oldest.path()))) {
+            if (oldest.isRemovable() && !spared.equals(Optional.of(oldest.path()))) {
                 String why = "the copies of discarded WAL used " + total
                         + " bytes, more than postgres.divergent_wal_quota (" + quota + ")";
                 index.removed(oldest.name(), oldest.bytes(), why);
@@ -189,7 +195,7 @@ public final class RetainedRejoinData {
             if (total - freed <= quota) {
                 break;
             }
-            freed += oldest.holdsWal() ? oldest.bytes() : 0;
+            freed += oldest.isRemovable() ? oldest.bytes() : 0;
         }
         return freed;
     }

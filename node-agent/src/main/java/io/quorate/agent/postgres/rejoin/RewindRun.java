@@ -250,6 +250,10 @@ public final class RewindRun {
         try (ServerSession session = openSource()) {
             SourceWal source = new SourceWal(context, session);
             sourceHistory = source.history();
+            Optional<String> conflict = context.historyConflict(sourceHistory);
+            if (conflict.isPresent()) {
+                throw new CloneRequired(conflict.get());
+            }
             state = fork(end, source).map(fork -> new RewindState(Stage.COPYING, fork, end));
             if (state.isPresent()) {
                 source.requireFrom(state.get().fork().lsn());

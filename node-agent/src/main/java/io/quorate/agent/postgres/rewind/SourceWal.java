@@ -57,7 +57,7 @@ public final class SourceWal {
                 .rows(
                         "SELECT restart_lsn::text FROM pg_replication_slots"
                                 + " WHERE slot_name = ? AND wal_status IN ('reserved', 'extended')",
-                        context.ownSlot())
+                        context.cluster().isFollowing() ? "" : context.ownSlot())
                 .stream()
                 .flatMap(row -> row.get(0).stream())
                 .map(Lsn::parse)

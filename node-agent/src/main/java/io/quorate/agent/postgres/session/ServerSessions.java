@@ -252,12 +252,17 @@ public final class ServerSessions {
      */
     public ServerSession openUpstreamReplication(Upstream upstream, String password, Deadline deadline)
             throws SQLException {
-        Properties properties = PrivateSocket.commonProperties(deadline);
+        Properties properties = replicationProperties(deadline);
         properties.setProperty("ApplicationName", StandbyName.forClone(node));
+        return connectUpstream(upstream, password, properties);
+    }
+
+    private static Properties replicationProperties(Deadline deadline) {
+        Properties properties = PrivateSocket.commonProperties(deadline);
         properties.setProperty("replication", "true");
         properties.setProperty("preferQueryMode", "simple");
         properties.setProperty("assumeMinServerVersion", "13");
-        return connectUpstream(upstream, password, properties);
+        return properties;
     }
 
     /**
@@ -283,6 +288,15 @@ public final class ServerSessions {
         }
     }
 
+    /** Opens a session to a source host. It needs no local server, so that it also works before the node has been set up. */
+    public static ServerSession openSource(
+            Upstream host, String user, String password, boolean isReplication, Deadline deadline) throws SQLException {
+        Properties properties =
+                isReplication ? replicationProperties(deadline) : PrivateSocket.commonProperties(deadline);
+        properties.setProperty("user", user);
+        return connectUpstream(host, password, properties);
+    }
+
     private static ServerSession connectUpstream(Upstream upstream, String password, Properties properties)
             throws SQLException {
         // Use the same TLS options as for libpq; see UpstreamConfig.conninfo.
@@ -291,7 +305,7 @@ public final class ServerSessions {
         properties.setProperty("channelBinding", tlsMode);
         properties.setProperty("sslcert", "");
         properties.setProperty("sslkey", "");
-        properties.setProperty("user", UpstreamConfig.REPLICATION_ROLE);
+        properties.putIfAbsent("user", UpstreamConfig.REPLICATION_ROLE);
         properties.setProperty("password", password);
 
         String url = "jdbc:postgresql://" + upstream.usableAddress() + "/" + UpstreamConfig.DATABASE;

@@ -5,6 +5,7 @@ import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.SessionOptions;
 import io.quorate.consensus.model.MoveCounts;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.StandbyCluster;
 import io.quorate.consensus.transport.HostName;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -30,6 +31,9 @@ public final class UpstreamConfig {
 
     /** The custom parameter that shows which node the server is configured to stream from. */
     public static final String UPSTREAM_SETTING = "quorate.upstream";
+
+    /** The custom parameter with which a demoted cluster shows its shutdown checkpoint and its source hosts to that source. */
+    public static final String DEMOTION_SETTING = "quorate.demotion";
 
     private static final String SLOT_PREFIX = "quorate_";
 
@@ -144,6 +148,16 @@ public final class UpstreamConfig {
         }
         return "host=" + quoted(String.join(",", Collections.nCopies(known.size(), hosts.group(1)))) + hosts.group(2)
                 + quoted(String.join(",", known)) + conninfo.substring(hosts.end());
+    }
+
+    /** Returns the line for {@link #DEMOTION_SETTING}, or an empty string if no demotion is recorded. */
+    public static String demotion(StandbyCluster standby) {
+        return standby.demotedAt()
+                .map(end -> ConfigText.setting(
+                        DEMOTION_SETTING,
+                        end.timeline() + " " + end.lsn() + " "
+                                + String.join(",", standby.source().hosts())))
+                .orElse("");
     }
 
     public static boolean requiresTls(String conninfo) {

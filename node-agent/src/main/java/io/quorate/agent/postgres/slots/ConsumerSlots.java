@@ -89,7 +89,8 @@ public final class ConsumerSlots {
     public List<String> reconcile(
             SettingsVersion version, Optional<Upstream> primary, List<Optional<SlotReport>> others, Duration limit)
             throws IOException {
-        Optional<ServerSession> opened = isIdle(version, others) ? Optional.empty() : open(limit);
+        Optional<ServerSession> opened =
+                context.cluster().isFollowing() || isIdle(version, others) ? Optional.empty() : open(limit);
         if (opened.isEmpty()) {
             context.problems().slots(SlotReport.NONE);
             return List.of();

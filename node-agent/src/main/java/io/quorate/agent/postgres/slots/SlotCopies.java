@@ -84,7 +84,7 @@ public final class SlotCopies {
             for (String slot : permanent) {
                 context.slotMarks().markInvalid(slot, upstream.epoch());
             }
-            if (!permanent.isEmpty() || new FailoverSlots(context).areSupported()) {
+            if (!upstream.isSource() && (!permanent.isEmpty() || new FailoverSlots(context).areSupported())) {
                 stage(permanent, upstream, deadline);
             }
         } catch (IOException | RuntimeException | SQLException | OperationFailed e) {

@@ -1,10 +1,14 @@
 package io.quorate.agent.postgres.wal;
 
 import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.SourceServer;
 import io.quorate.consensus.model.Timeline;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * The ancestors of a timeline, oldest first, as listed in its history file (PostgreSQL manual, section 26.3.5).
@@ -27,6 +31,32 @@ public record TimelineHistory(Timeline timeline, List<Fork> forks) {
     public boolean includes(Timeline other) {
         return timeline.equals(other)
                 || forks.stream().anyMatch(fork -> fork.timeline().equals(other));
+    }
+
+    public static TimelineHistory of(SourceServer server) {
+        return new TimelineHistory(
+                server.position().timeline(),
+                server.forks().stream()
+                        .map(fork -> new Fork(fork.timeline(), fork.lsn()))
+                        .toList());
+    }
+
+    /** Returns a timeline that begins at different positions in the two histories. */
+    public Optional<Timeline> conflictWith(TimelineHistory other) {
+        Map<Timeline, Fork> theirs = other.origins();
+        return origins().entrySet().stream()
+                .filter(own ->
+                        !theirs.getOrDefault(own.getKey(), own.getValue()).equals(own.getValue()))
+                .map(Map.Entry::getKey)
+                .findFirst();
+    }
+
+    private Map<Timeline, Fork> origins() {
+        Map<Timeline, Fork> origins = new TreeMap<>();
+        for (int i = 0; i < forks.size(); i++) {
+            origins.put(i + 1 < forks.size() ? forks.get(i + 1).timeline() : timeline, forks.get(i));
+        }
+        return origins;
     }
 
     /** Returns the timeline that contains the WAL immediately after the given LSN. */

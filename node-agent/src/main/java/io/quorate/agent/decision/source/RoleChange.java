@@ -1,0 +1,37 @@
+package io.quorate.agent.decision.source;
+
+import io.quorate.consensus.command.SourceCommand;
+import io.quorate.consensus.model.NodeId;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The result of checking a promotion or a demotion of the cluster.
+ *
+ * @param node the node that becomes the primary
+ * @param command present if the change is accepted
+ */
+public record RoleChange(
+        Verdict verdict,
+        String reason,
+        List<String> findings,
+        Optional<NodeId> node,
+        boolean isLossless,
+        Optional<SourceCommand> command) {
+    /** The file promote_demote.proto describes the values. */
+    public enum Verdict {
+        ACCEPTED,
+        ALREADY_DONE,
+        NEEDS_CONFIRMATION,
+        NOT_YET,
+        REFUSED
+    }
+
+    public static RoleChange of(Verdict verdict, String reason, List<String> findings) {
+        return new RoleChange(verdict, reason, findings, Optional.empty(), false, Optional.empty());
+    }
+
+    public static RoleChange accepted(SourceCommand command, String reason, List<String> findings) {
+        return new RoleChange(Verdict.ACCEPTED, reason, findings, Optional.empty(), false, Optional.of(command));
+    }
+}

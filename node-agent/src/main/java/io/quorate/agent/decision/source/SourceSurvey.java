@@ -1,0 +1,125 @@
+package io.quorate.agent.decision.source;
+
+import io.quorate.agent.decision.source.SourceHost.Known;
+import io.quorate.agent.observation.ClusterView;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
+import io.quorate.consensus.command.SourceCommand;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.SourceServer;
+import io.quorate.consensus.model.WalPosition;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The states of the source hosts as one node has just seen them. This class has no side effects.
+ *
+ * @param view has a state that was read before the hosts were asked, so that a command based on outdated answers is rejected
+ */
+public record SourceSurvey(ClusterView view, List<SourceHost> hosts) {
+    /** Orders positions as the source has written them, because it gives each promotion a higher timeline. */
+    static final Comparator<WalPosition> BY_WAL =
+            Comparator.comparing(WalPosition::timeline).thenComparing(WalPosition::lsn);
+
+    public SourceSurvey {
+        Optional<Long> system = view.state().systemIdentifier();
+        hosts = hosts.stream()
+                .map(host ->
+                        host instanceof Known known && system.isPresent() && known.systemIdentifier() != system.get()
+                                ? new SourceHost.Unknown(
+                                        known.server().address(),
+                                        "has other data: its system identifier is "
+                                                + Long.toUnsignedString(known.systemIdentifier()) + " with PostgreSQL "
+                                                + known.majorVersion() + ", but the cluster's is "
+                                                + Long.toUnsignedString(system.get()),
+                                        false)
+                                : host)
+                .toList();
+    }
+
+    Stream<Known> known() {
+        return hosts.stream().filter(Known.class::isInstance).map(Known.class::cast);
+    }
+
+    List<String> descriptions() {
+        return hosts.stream().map(SourceHost::describe).toList();
+    }
+
+    /** Returns the primary on the latest timeline. */
+    public Optional<Known> primary() {
+        return known().filter(host -> host.server().isPrimary())
+                .max(Comparator.comparing(
+                                (Known host) -> host.server().position().timeline())
+                        .thenComparing(this::isRecorded));
+    }
+
+    Optional<Known> mostAdvanced() {
+        return known().max(Comparator.comparing((Known host) -> host.server().position(), BY_WAL)
+                .thenComparing(this::isRecorded));
+    }
+
+    boolean isRecorded(Known host) {
+        return view.state()
+                .sourceServer()
+                .map(SourceServer::address)
+                .equals(Optional.of(host.server().address()));
+    }
+
+    boolean isCurrent(Known host) {
+        return view.state()
+                .sourceServer()
+                .filter(last -> last.position()
+                        .timeline()
+                        .isAfter(host.server().position().timeline()))
+                .isEmpty();
+    }
+
+    /** Returns true if the recorded host did not answer this node, but still sends WAL to a member. */
+    boolean streamsFromUnseenHost() {
+        return known().noneMatch(this::isRecorded)
+                && view.state().members().keySet().stream().anyMatch(view::streamsFromPrimary);
+    }
+
+    /** Returns the update of the upstream, if one is due. Without a primary, a standby of the source supplies the last WAL. */
+    public Optional<SourceCommand.Report> report() {
+        ClusterState state = view.state();
+        return primary()
+                .filter(this::isCurrent)
+                .or(() -> mostAdvanced()
+                        .filter(host -> isCurrent(host)
+                                && state.systemIdentifier().isPresent()
+                                && !streamsFromUnseenHost()
+                                && isNeeded(host)))
+                .or(() -> known().filter(host -> isRecorded(host) && isCurrent(host))
+                        .findFirst())
+                .filter(host -> state.isFollowing() && !state.sourceServer().equals(Optional.of(host.server())))
+                .map(host -> new SourceCommand.Report(state.lastEpoch(), host.systemIdentifier(), host.server()));
+    }
+
+    private boolean isNeeded(Known host) {
+        return view.state().sourceServer().isEmpty()
+                || view.state().members().keySet().stream()
+                        .flatMap(node -> view.positionOf(node).stream())
+                        .anyMatch(own -> !own.reaches(host.server().position()));
+    }
+
+    /** Returns what is wrong with the source, or with the former source. */
+    public Optional<Remark> problem() {
+        if (!view.state().isFollowing()) {
+            return primary()
+                    .map(host -> ProblemCode.SOURCE_IS_PRIMARY.remark(
+                            "the source host " + host.server().address() + " is a primary too, on timeline "
+                                    + host.server().position().timeline() + ": its writes do not reach this cluster"));
+        }
+        if (primary().filter(this::isCurrent).isPresent()) {
+            return Optional.empty();
+        }
+        return Optional.of(ProblemCode.SOURCE_UNAVAILABLE.remark(primary()
+                .map(host -> "the source's primary " + host.server().address() + " is on the older timeline "
+                        + host.server().position().timeline()
+                        + ": run 'clusterctl standby-cluster demote' again to be rewound to it")
+                .orElseGet(() -> "no source host is a primary: " + String.join("; ", descriptions()))));
+    }
+}

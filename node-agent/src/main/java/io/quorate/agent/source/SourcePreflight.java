@@ -1,0 +1,65 @@
+package io.quorate.agent.source;
+
+import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.config.StartChecks;
+import io.quorate.agent.decision.source.SourceHost;
+import io.quorate.agent.decision.source.SourceHost.Known;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.format.MajorVersions;
+import io.quorate.consensus.model.Source;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** Checks a source before the first node of its standby cluster is set up. */
+public final class SourcePreflight {
+    private SourcePreflight() {}
+
+    /** Returns the reasons why this node could not follow the source. */
+    public static List<String> refusals(AgentConfig node, Source source, String password)
+            throws IOException, InterruptedException {
+        List<SourceHost> hosts;
+        try (SourceProbe probe = new SourceProbe(source, password)) {
+            hosts = probe.ask(List.of(), false);
+        }
+        List<Known> known = hosts.stream()
+                .filter(Known.class::isInstance)
+                .map(Known.class::cast)
+                .toList();
+        Optional<Known> primary =
+                known.stream().filter(host -> host.server().isPrimary()).findFirst();
+        if (primary.isEmpty()) {
+            return List.of("no source host is a primary: "
+                    + hosts.stream().map(SourceHost::describe).collect(Collectors.joining("; "))
+                    + ". 'quorate-agent adopt-check --source' shows what the source needs");
+        }
+        Map<String, Long> systems = new TreeMap<>();
+        known.forEach(host -> systems.put(host.server().address(), host.systemIdentifier()));
+        node.postgres()
+                .ifPresent(postgres -> DataDirectoryProbe.systemIdentifier(new ServerFiles(
+                                postgres.data(), node.directories().postgres()))
+                        .ifPresent(system -> systems.put(postgres.data().toString(), system)));
+        systems.values().removeIf(system -> system == primary.get().systemIdentifier());
+        List<String> refusals = new ArrayList<>();
+        systems.forEach((where, system) -> refusals.add(where + " has the system identifier "
+                + Long.toUnsignedString(system) + ", but the source's primary has "
+                + Long.toUnsignedString(primary.get().systemIdentifier())));
+        int major = primary.get().majorVersion();
+        MajorVersions.refusal(Integer.toString(major)).ifPresent(refusals::add);
+        Optional<Path> programs = node.postgres().flatMap(AgentConfig.PostgresConfig::binaries);
+        if (programs.isPresent()) {
+            String local = StartChecks.versionOf(programs.get().resolve("postgres"));
+            if (!local.matches(major + "(\\D.*)?")) {
+                refusals.add("the source runs PostgreSQL " + major + ", but " + programs.get() + " has version " + local
+                        + ": install the same major version, and put its programs first in PATH");
+            }
+        }
+        return refusals;
+    }
+}

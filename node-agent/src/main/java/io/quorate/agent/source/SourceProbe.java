@@ -1,0 +1,199 @@
+package io.quorate.agent.source;
+
+import io.quorate.agent.config.ConnectionString;
+import io.quorate.agent.decision.source.SourceHost;
+import io.quorate.agent.decision.source.SourceHost.Known;
+import io.quorate.agent.os.NamedPool;
+import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.lifecycle.UpstreamProbe;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.session.ServerSessions;
+import io.quorate.agent.postgres.session.StandbyPosition;
+import io.quorate.agent.postgres.session.UpstreamConfig;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.Member;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Source;
+import io.quorate.consensus.model.SourceServer;
+import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
+import io.quorate.consensus.transport.HostName;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.stream.Collectors;
+
+/**
+ * Asks all source hosts for their states at the same time. It keeps one ordinary session to each, and uses a replication
+ * connection only to read a timeline. One thread at a time may use an instance.
+ */
+final class SourceProbe implements AutoCloseable {
+    static final Duration TIMEOUT = Duration.ofSeconds(3);
+    private static final String CANNOT_CONNECT_NOW = "57P03";
+    private static final String QUERY = "SELECT pg_is_in_recovery(),"
+            + " CASE WHEN pg_is_in_recovery() THEN concat(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) ELSE pg_current_wal_flush_lsn()::text END,"
+            + " current_setting('server_version_num'), current_setting('" + UpstreamConfig.UPSTREAM_SETTING
+            + "', true), current_setting('" + UpstreamConfig.DEMOTION_SETTING + "', true),"
+            + " CASE WHEN pg_has_role('pg_read_all_settings', 'USAGE') THEN current_setting('primary_conninfo') END";
+
+    private final Source source;
+    private final String password;
+    private final NamedPool threads;
+    private final Map<String, ServerSession> sessions = new ConcurrentHashMap<>();
+    private final Map<String, Identity> identities = new ConcurrentHashMap<>();
+
+    /** The last result of the replication commands, and the progress of the server at that time. */
+    private record Identity(long system, SourceServer server, String progress) {}
+
+    SourceProbe(Source source, String password) {
+        this.source = source;
+        this.password = password;
+        this.threads = new NamedPool("source-probe", Math.max(1, source.hosts().size()));
+    }
+
+    boolean isFor(Source other, String otherPassword) {
+        return source.equals(other) && password.equals(otherPassword);
+    }
+
+    /**
+     * Returns the states of the hosts, except those whose servers this cluster has adopted.
+     *
+     * @param needsStandbys false if the positions of the source's standbys may be outdated
+     */
+    List<SourceHost> ask(Collection<Member> members, boolean needsStandbys) throws InterruptedException {
+        List<Callable<SourceHost>> calls = source.hosts().stream()
+                .<Callable<SourceHost>>map(host -> () -> askHost(host, members, needsStandbys))
+                .toList();
+        List<SourceHost> hosts = new ArrayList<>();
+        for (Future<SourceHost> answer : threads.executor().invokeAll(calls)) {
+            try {
+                hosts.add(answer.get());
+            } catch (ExecutionException e) {
+                throw new IllegalStateException("could not check a source host", e);
+            }
+        }
+        hosts.removeIf(host -> host instanceof Known known
+                && known.isManaged()
+                && !membersAt(List.of(known.server().address()), members).isEmpty());
+        return hosts;
+    }
+
+    private SourceHost askHost(String host, Collection<Member> members, boolean needsStandbys) {
+        boolean wasConnected = sessions.containsKey(host);
+        try {
+            return query(host, members, needsStandbys);
+        } catch (SQLException e) {
+            Optional.ofNullable(sessions.remove(host)).ifPresent(ServerSession::abort);
+            identities.remove(host);
+            if (wasConnected && !ServerSession.isTimeout(e)) {
+                return askHost(host, members, needsStandbys);
+            }
+            boolean isSilent = e.getSQLState() == null || e.getSQLState().matches("0800[136]");
+            String message = String.valueOf(e.getMessage()).replaceFirst("(?s)(\\. |\\.?\n|\\.$).*", "");
+            return new SourceHost.Unknown(
+                    host,
+                    (isSilent ? "does not respond (" : "is running, but its role is unknown (") + message + ")",
+                    CANNOT_CONNECT_NOW.equals(e.getSQLState()));
+        }
+    }
+
+    private Known query(String host, Collection<Member> members, boolean needsStandbys) throws SQLException {
+        List<Optional<String>> row = session(host).row(QUERY);
+        boolean isPrimary = row.get(0).equals(Optional.of("f"));
+        String progress = row.get(1).orElse("");
+        Identity identity = identities.get(host);
+        // A primary keeps its timeline for as long as the session lasts.
+        if (identity == null
+                || identity.server.isPrimary() != isPrimary
+                || (needsStandbys && !isPrimary && !identity.progress.equals(progress))) {
+            identity = identify(host, isPrimary, progress);
+            identities.put(host, identity);
+        }
+        SourceServer server = isPrimary
+                ? new SourceServer(
+                        host,
+                        true,
+                        new WalPosition(identity.server.position().timeline(), Lsn.parse(progress)),
+                        identity.server.forks())
+                : identity.server;
+        Optional<String[]> demotion =
+                row.get(4).map(text -> text.split(" ", -1)).filter(parts -> parts.length == 3);
+        List<String> upstreams = demotion.map(parts -> List.of(parts[2].split(",")))
+                .orElseGet(() -> hostsIn(row.get(5).orElse("")));
+        return new Known(
+                server,
+                identity.system,
+                Integer.parseInt(row.get(2).orElseThrow()) / 10_000,
+                row.get(3).isPresent(),
+                needsStandbys ? membersAt(upstreams, members) : Set.of(),
+                demotion.map(parts -> new WalPosition(new Timeline(Long.parseLong(parts[0])), Lsn.parse(parts[1]))));
+    }
+
+    private Identity identify(String host, boolean isPrimary, String progress) throws SQLException {
+        try (ServerSession replication = open(host, true)) {
+            WalPosition end = StandbyPosition.of(replication);
+            List<WalPosition> forks = UpstreamProbe.history(replication, end.timeline()).forks().stream()
+                    .map(fork -> new WalPosition(fork.timeline(), fork.lsn()))
+                    .toList();
+            return new Identity(
+                    Long.parseUnsignedLong(replication.text("IDENTIFY_SYSTEM")),
+                    new SourceServer(host, isPrimary, end, forks),
+                    progress);
+        }
+    }
+
+    /** Returns the session to the host, which the caller must not close. */
+    ServerSession session(String host) throws SQLException {
+        ServerSession session = sessions.get(host);
+        if (session == null) {
+            session = open(host, false);
+            sessions.put(host, session);
+        }
+        return session;
+    }
+
+    private ServerSession open(String host, boolean isReplication) throws SQLException {
+        return ServerSessions.openSource(
+                Upstream.at(Source.NODE, host, Epoch.NONE, source.requiresTls(), 0),
+                UpstreamConfig.REPLICATION_ROLE,
+                password,
+                isReplication,
+                Deadline.in(TIMEOUT));
+    }
+
+    private static List<String> hostsIn(String conninfo) {
+        try {
+            return ConnectionString.parse(conninfo).hosts();
+        } catch (IllegalArgumentException namesNoHost) {
+            return List.of();
+        }
+    }
+
+    private static Set<NodeId> membersAt(List<String> addresses, Collection<Member> members) {
+        return members.stream()
+                .filter(Member::isData)
+                .filter(member -> addresses.stream()
+                        .anyMatch(address -> address.equals(member.postgresAddress())
+                                || HostName.socketAddress(address)
+                                        .equals(HostName.socketAddress(member.postgresAddress()))))
+                .map(Member::id)
+                .collect(Collectors.toSet());
+    }
+
+    @Override
+    public void close() {
+        threads.close();
+        sessions.values().forEach(ServerSession::close);
+    }
+}

@@ -1,0 +1,164 @@
+package io.quorate.agent.source;
+
+import io.quorate.agent.decision.source.SourceSurvey;
+import io.quorate.agent.events.Journal;
+import io.quorate.agent.events.Note;
+import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.NodeState;
+import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.os.PeriodicTask;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.common.EventCode;
+import io.quorate.common.ProblemCode;
+import io.quorate.consensus.command.SourceCommand;
+import io.quorate.consensus.log.AppliedState;
+import io.quorate.consensus.log.Proposals;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.Source;
+import io.quorate.consensus.model.SourceServer;
+import io.quorate.consensus.model.StandbyCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Watches the source hosts from each voting data node, on the thread {@code source}. It records the upstream of a standby
+ * cluster, and reports a second primary after the promotion. A cluster without a source never starts the thread.
+ */
+final class SourceWatch implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(SourceWatch.class);
+    private static final Duration INTERVAL = Duration.ofSeconds(2);
+    private static final Duration SEARCH_INTERVAL = Duration.ofMillis(500);
+    private static final String TOPIC = "source";
+
+    private final ServerContext context;
+    private final Supplier<ClusterView> views;
+    private final Proposals proposals;
+    private final Journal journal;
+    private final PeriodicTask task = PeriodicTask.of(
+            TOPIC, this::poll, failure -> LOG.atWarn().setCause(failure).log("could not check the source"));
+    private volatile Optional<SourceProbe> probe = Optional.empty();
+    private Optional<StandbyCluster.Phase> phase = Optional.empty();
+    private volatile boolean isSearching = true;
+
+    SourceWatch(ServerContext context, Supplier<ClusterView> views, Proposals proposals, Journal journal) {
+        this.context = context;
+        this.views = views;
+        this.proposals = proposals;
+        this.journal = journal;
+    }
+
+    /** Returns the name of the optional slot with which a source keeps the WAL for a standby cluster. */
+    static String slotOf(String cluster) {
+        return "standby_" + cluster.replace('-', '_');
+    }
+
+    synchronized void onApplied(AppliedState applied) {
+        Optional<StandbyCluster.Phase> now = applied.state().standby().map(StandbyCluster::phase);
+        if (now.isPresent() && !now.equals(phase)) {
+            isSearching = true;
+            if (phase.isEmpty()) {
+                task.start(INTERVAL, () -> isSearching ? SEARCH_INTERVAL : INTERVAL);
+            }
+            phase = now;
+            task.runSoon();
+        }
+    }
+
+    void pollSoon() {
+        task.runSoon();
+    }
+
+    private void poll() throws IOException, InterruptedException {
+        ClusterView view = views.get();
+        ClusterState state = view.state();
+        if (!state.layout().placementOf(context.settings().node()).isVoter()) {
+            return;
+        }
+        try {
+            SourceProbe hosts =
+                    probe(state.standby().map(StandbyCluster::source).orElse(Source.NONE));
+            SourceSurvey survey =
+                    new SourceSurvey(view, hosts.ask(state.members().values(), isSearching));
+            boolean areStandbysKnown = isSearching;
+            isSearching = state.isFollowing() && survey.problem().isPresent();
+            context.problems().report(TOPIC, survey.problem().stream().toList());
+            survey.report()
+                    .filter(command -> areStandbysKnown || !isSearching)
+                    .ifPresent(command -> record(state, command));
+            context.problems()
+                    .report(
+                            "source history",
+                            ProblemCode.WAL_DIVERGED,
+                            Files.isDirectory(context.files().wal())
+                                    ? context.conflictWithSource().stream().toList()
+                                    : List.of());
+            if (state.isFollowing() && survey.problem().isEmpty()) {
+                advanceSlot(
+                        view,
+                        hosts.session(survey.primary().orElseThrow().server().address()));
+            }
+        } catch (OperationFailed | SQLException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private SourceProbe probe(Source source) throws OperationFailed {
+        String password = context.secrets().replicationPassword();
+        if (probe.filter(current -> current.isFor(source, password)).isEmpty()) {
+            probe.ifPresent(SourceProbe::close);
+            probe = Optional.of(new SourceProbe(source, password));
+        }
+        return probe.orElseThrow();
+    }
+
+    /** Proposes the update. It is rejected if another node was faster, and the next poll then decides again. */
+    private void record(ClusterState before, SourceCommand.Report command) {
+        SourceServer server = command.server();
+        if (proposals.propose(command, INTERVAL).join().isApplied()
+                && before.sourceServer().filter(server::isSameStream).isEmpty()) {
+            journal.note(Note.of(
+                    before.lastEpoch().next(),
+                    EventCode.SOURCE_CHANGED,
+                    "the cluster follows the source host " + server.address() + " on timeline "
+                            + server.position().timeline()));
+        }
+    }
+
+    /** Advances the slot to the slowest reachable node. An unreachable node must not fill the source's disk. */
+    private void advanceSlot(ClusterView view, ServerSession primary) throws SQLException {
+        List<NodeStatus> nodes = view.promotableExcept(Optional.empty()).stream()
+                .flatMap(member -> view.fresh(member.id()).stream())
+                .toList();
+        Optional<Lsn> needed =
+                nodes.stream().flatMap(status -> status.lsn().stream()).min(Comparator.naturalOrder());
+        if (needed.isPresent()
+                && nodes.get(0).node().equals(context.settings().node())
+                && nodes.stream()
+                        .noneMatch(status -> Set.of(NodeState.CLONING, NodeState.REWINDING, NodeState.STARTING)
+                                .contains(status.state()))) {
+            primary.rows(
+                    "SELECT pg_replication_slot_advance(slot_name, ?::pg_lsn)::text FROM pg_replication_slots WHERE slot_name = ? AND slot_type = 'physical' AND NOT active AND restart_lsn < ?::pg_lsn",
+                    needed.get().toString(),
+                    slotOf(view.state().cluster()),
+                    needed.get().toString());
+        }
+    }
+
+    @Override
+    public void close() {
+        task.close();
+        probe.ifPresent(SourceProbe::close);
+    }
+}
