@@ -531,6 +531,11 @@ public final class ClusterClient implements AutoCloseable {
         return new RetainedRequests(channels);
     }
 
+    /** Returns the requests that promote or demote the cluster through the given voting data node. */
+    public StandbyClusterRequests standbyCluster(ClusterStatus status, String node) {
+        return new StandbyClusterRequests(channels, status, node);
+    }
+
     /** Asks a member's agent to cancel its operation of the given kind. {@link #status} lists it until it has ended. */
     public Outcome<CancelOperationReply> cancelOperation(
             ClusterStatus status, String node, String kind, String requestedBy, Duration timeout) {

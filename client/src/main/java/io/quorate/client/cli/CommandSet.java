@@ -27,6 +27,7 @@ import io.quorate.client.server.ReloadCommand;
 import io.quorate.client.server.RestartCommand;
 import io.quorate.client.settings.SettingsCommand;
 import io.quorate.client.slot.SlotCommand;
+import io.quorate.client.standby.StandbyClusterCommand;
 import io.quorate.client.status.EventsCommand;
 import io.quorate.client.status.ExplainCommand;
 import io.quorate.client.status.HaproxyCommand;
@@ -54,7 +55,14 @@ final class CommandSet {
             CommandGroup.of(
                     "Monitoring", "status", "check", "wait", "operations", "events", "history", "explain", "lease"),
             CommandGroup.of(
-                    "Switchover and failover", "switchover", "failover", "schedule", "pause", "resume", "declare-down"),
+                    "Switchover and failover",
+                    "switchover",
+                    "failover",
+                    "schedule",
+                    "pause",
+                    "resume",
+                    "declare-down",
+                    "standby-cluster"),
             CommandGroup.of(
                     "Configuration and maintenance",
                     "settings",
@@ -149,6 +157,7 @@ final class CommandSet {
             case "backup" -> new BackupCommand();
             case "restore" -> new RestoreCommand(invocation);
             case "slot" -> new SlotCommand();
+            case "standby-cluster" -> new StandbyClusterCommand();
             case "retained" -> new RetainedCommand();
             case "pause" -> new PauseCommand(invocation);
             case "resume" -> new ResumeCommand(invocation);

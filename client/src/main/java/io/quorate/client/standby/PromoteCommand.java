@@ -1,0 +1,121 @@
+package io.quorate.client.standby;
+
+import io.quorate.client.ClusterClient;
+import io.quorate.client.invocation.Confirmation;
+import io.quorate.client.invocation.DurationConverter;
+import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.NodeNameConverter;
+import io.quorate.client.invocation.Requester;
+import io.quorate.common.status.WriteAvailability;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.PromoteClusterRequest;
+import io.quorate.proto.v1.StandbyClusterReply;
+import io.quorate.proto.v1.StandbyClusterReply.Verdict;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Promotes a standby cluster, and waits until it accepts writes. */
+@Command(
+        name = "promote",
+        sortOptions = false,
+        description = {
+            "Make this standby cluster accept writes.",
+            "The command is refused while a source host is a primary. Unless the source was demoted to follow this cluster, you must confirm that it stays off.",
+            "The command is safe to repeat, and cancels a demotion whose primary is still running."
+        },
+        footer = {
+            "  clusterctl standby-cluster promote --dry-run",
+            "  clusterctl standby-cluster promote --wait 1min",
+            "  clusterctl standby-cluster promote --source-is-off"
+        })
+final class PromoteCommand implements Callable<Integer> {
+    private final Invocation invocation;
+
+    @Option(
+            names = "--source-is-off",
+            description = "Confirm that no source host will accept writes again. If one does, there are two primaries.")
+    private boolean isConfirmed;
+
+    @Option(
+            names = "--to",
+            paramLabel = "NODE",
+            converter = NodeNameConverter.class,
+            description = "Node that becomes the primary. Default: the one with the most WAL.")
+    private String to = "";
+
+    @Option(
+            names = "--wait",
+            paramLabel = "DURATION",
+            converter = DurationConverter.class,
+            description = "Wait this long for the source to be demoted, instead of refusing at once.")
+    private @Nullable Duration wait;
+
+    @Option(names = "--dry-run", description = "Only check whether the promotion is possible, and what it would lose.")
+    private boolean isDryRun;
+
+    PromoteCommand(Invocation invocation) {
+        this.invocation = invocation;
+    }
+
+    @Override
+    public Integer call() {
+        try (ClusterClient client = invocation.connect()) {
+            return promote(new RoleChangeRunner(invocation, client), isConfirmed)
+                    .number();
+        }
+    }
+
+    private ExitCode promote(RoleChangeRunner runner, boolean isSourceOff) {
+        PromoteClusterRequest request = PromoteClusterRequest.newBuilder()
+                .setRequestedBy(Requester.name())
+                .setDryRun(isDryRun)
+                .setSourceIsOff(isSourceOff)
+                .setTo(to)
+                .build();
+        // A confirmation must not wait out a running primary, because a network failure would then promote the cluster.
+        Set<Verdict> retried = wait == null || isSourceOff
+                ? Set.of(Verdict.VERDICT_NOT_YET)
+                : Set.of(Verdict.VERDICT_NOT_YET, Verdict.VERDICT_NEEDS_CONFIRMATION, Verdict.VERDICT_REFUSED);
+        return invocation.report(
+                runner.send(
+                        agent -> agent.promote(request),
+                        wait == null ? invocation.timeout(RoleChangeRunner.PATIENCE) : wait,
+                        retried),
+                reply -> {
+                    if (reply.getVerdict() == Verdict.VERDICT_NEEDS_CONFIRMATION) {
+                        return isDryRun || !invocation.shell().canPrompt()
+                                ? runner.unchanged(
+                                        reply, "; make sure that the source stays off, and add --source-is-off")
+                                : prompt(runner, reply);
+                    }
+                    return isDryRun || !RoleChangeRunner.isAccepted(reply)
+                            ? runner.unchanged(reply, "")
+                            : runner.finish(
+                                    reply,
+                                    PromoteCommand::obstacle,
+                                    status -> status.getPrimary() + " is the primary and accepts writes");
+                });
+    }
+
+    private ExitCode prompt(RoleChangeRunner runner, StandbyClusterReply reply) {
+        reply.getFindingsList().forEach(invocation::progress);
+        invocation.progress(reply.getReason());
+        return Confirmation.isTyped(
+                        invocation,
+                        "A network partition looks the same. To confirm that the source stays off, type 'promote':",
+                        "promote")
+                ? promote(runner, true)
+                : ExitCode.REFUSED;
+    }
+
+    private static Optional<String> obstacle(ClusterStatus status) {
+        WriteAvailability writes = WriteAvailability.of(status);
+        return writes.writes() == WriteAvailability.Writes.YES ? Optional.empty() : Optional.of(writes.reason());
+    }
+}
