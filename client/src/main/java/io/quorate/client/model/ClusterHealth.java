@@ -3,6 +3,7 @@ package io.quorate.client.model;
 import io.quorate.common.status.MemberHealth;
 import io.quorate.common.status.MemberRole;
 import io.quorate.common.status.MemberView;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.StatusSource;
 import java.util.List;
@@ -11,7 +12,7 @@ import java.util.List;
 public enum ClusterHealth {
     /**
      * A majority has confirmed that one running primary holds the lease and accepts writes, that every standby is
-     * streaming and replaying, and that every node is reachable.
+     * streaming and replaying, and that every node is reachable. A standby cluster follows the primary of its source instead.
      */
     HEALTHY,
     /** A majority has confirmed the status, but the cluster is not healthy. */
@@ -25,18 +26,22 @@ public enum ClusterHealth {
         }
         List<MemberView> members =
                 status.getMembersList().stream().map(MemberView::of).toList();
-        boolean isHealthy = hasPrimary(status, members)
+        boolean isHealthy = hasExpectedPrimary(status, members)
+                && SourceStatus.fault(status).isEmpty()
                 && members.stream().allMatch(MemberView::isHealthy)
                 && status.getMembersList().stream()
                         .allMatch(member -> MemberHealth.of(member).fault().isEmpty());
         return isHealthy ? HEALTHY : DEGRADED;
     }
 
-    private static boolean hasPrimary(ClusterStatus status, List<MemberView> members) {
+    private static boolean hasExpectedPrimary(ClusterStatus status, List<MemberView> members) {
         List<String> primaries = members.stream()
                 .filter(member -> member.role() == MemberRole.PRIMARY)
                 .map(MemberView::name)
                 .toList();
+        if (SourceStatus.isFollowing(status)) {
+            return primaries.isEmpty();
+        }
         return status.hasLease()
                 && status.getLease().getHolder().equals(status.getPrimary())
                 && primaries.equals(List.of(status.getPrimary()));

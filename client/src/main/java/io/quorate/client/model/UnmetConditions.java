@@ -9,6 +9,7 @@ import io.quorate.common.status.MemberView;
 import io.quorate.common.status.PausedPrimary;
 import io.quorate.common.status.PendingAdoption;
 import io.quorate.common.status.ProblemList;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Durability;
@@ -76,7 +77,8 @@ public final class UnmetConditions {
                 .filter(member -> member.role() == MemberRole.PRIMARY && !isPrimary(member))
                 .map(member -> member.name() + " reports the primary role, which is not confirmed");
         return Stream.of(
-                        writes(),
+                        SourceStatus.isFollowing(status) ? Stream.<String>empty() : writes(),
+                        SourceStatus.fault(status).stream(),
                         describeStates(member -> !member.isHealthy()),
                         otherPrimaries,
                         missingSynchronousStandby(),
@@ -129,8 +131,9 @@ public final class UnmetConditions {
 
     /** Reports standbys that stream old WAL. They also reconnect at the end of every earlier timeline. */
     private Stream<String> standbysBehind() {
-        Optional<Integer> timeline =
-                members.stream().filter(this::isPrimary).findFirst().flatMap(MemberView::timeline);
+        Optional<Integer> timeline = status.getStandby().hasUpstream()
+                ? Optional.of(status.getStandby().getUpstream().getPosition().getTimeline())
+                : members.stream().filter(this::isPrimary).findFirst().flatMap(MemberView::timeline);
         Stream<String> onEarlierTimeline = members.stream()
                 .filter(member -> member.isIn(MemberState.STREAMING))
                 .filter(member -> timeline.isPresent() && !member.timeline().equals(timeline))

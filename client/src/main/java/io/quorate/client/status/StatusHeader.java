@@ -5,6 +5,7 @@ import io.quorate.client.output.Style;
 import io.quorate.common.Durations;
 import io.quorate.common.status.BackupState;
 import io.quorate.common.status.DurabilitySummary;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.common.status.WriteAvailability;
 import io.quorate.proto.v1.ClusterRelease;
 import io.quorate.proto.v1.ClusterStatus;
@@ -29,6 +30,11 @@ final class StatusHeader {
     /** Returns all header lines except the first. */
     String details(ClusterStatus status) {
         StringBuilder lines = new StringBuilder();
+        if (status.hasStandby()) {
+            lines.append("standby cluster: ")
+                    .append(SourceStatus.summary(status))
+                    .append('\n');
+        }
         lines.append(durability(DurabilitySummary.of(status))).append('\n');
         if (status.getSettings().getEagerFailover()) {
             lines.append("eager failover: on");
@@ -71,7 +77,8 @@ final class StatusHeader {
     }
 
     String summaryLine(ClusterStatus status) {
-        String primary = status.getPrimary().isEmpty() ? style.red("none") : style.bold(status.getPrimary());
+        String none = SourceStatus.isFollowing(status) ? "none" : style.red("none");
+        String primary = status.getPrimary().isEmpty() ? none : style.bold(status.getPrimary());
         String paused = DisplayNames.isPaused(status.getPause())
                 .map(isPaused -> isPaused ? style.yellow("yes") : "no")
                 .orElse("unknown");

@@ -1,5 +1,6 @@
 package io.quorate.client.status;
 
+import io.quorate.client.model.ClusterHealth;
 import io.quorate.client.output.DisplayNames;
 import io.quorate.client.output.JsonText;
 import io.quorate.client.output.OperationsText;
@@ -9,6 +10,7 @@ import io.quorate.common.status.MemberState;
 import io.quorate.common.status.MemberView;
 import io.quorate.common.status.NodeRemarks;
 import io.quorate.common.status.ProblemList;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.LossPrediction;
@@ -37,6 +39,7 @@ public final class StatusJson {
         json.field("cluster", DisplayNames.orNull(status.getCluster()));
         json.field("epoch", status.getEpoch());
         json.field("primary", DisplayNames.orNull(status.getPrimary()));
+        json.field("healthy", ClusterHealth.of(status) == ClusterHealth.HEALTHY);
         json.flag("paused", DisplayNames.isPaused(status.getPause()));
         json.field("durability", DisplayNames.durability(status.getSettings().getDurability()));
         json.flag(
@@ -69,6 +72,7 @@ public final class StatusJson {
         });
         writeSwitchover(json, status);
         writeRelease(json, status);
+        writeStandbyCluster(json, status);
         writeBackups(json, BackupState.of(status));
         OperationsText.write(json, status);
         writeProblems(json, "problems", ProblemList.of(status));
@@ -171,6 +175,19 @@ public final class StatusJson {
             release.field(
                     "requested_by", DisplayNames.orNull(status.getRelease().getRequestedBy()));
             release.field("finished", status.getRelease().getIsFinished());
+        });
+    }
+
+    private static void writeStandbyCluster(JsonText json, ClusterStatus status) throws IOException {
+        if (!status.hasStandby()) {
+            json.nullField("standby_cluster");
+            return;
+        }
+        json.object("standby_cluster", standby -> {
+            standby.field("phase", SourceStatus.phase(status));
+            standby.texts("hosts", status.getStandby().getSource().getHostsList());
+            standby.text("upstream", SourceStatus.upstream(status));
+            standby.number("lag_bytes", SourceStatus.lagBytes(status));
         });
     }
 

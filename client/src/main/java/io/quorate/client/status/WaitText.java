@@ -4,6 +4,7 @@ import io.quorate.client.model.AwaitedState;
 import io.quorate.client.output.JsonText;
 import io.quorate.common.Durations;
 import io.quorate.common.status.PendingAdoption;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ClusterStatus;
 import java.util.List;
 import java.util.Locale;
@@ -40,6 +41,9 @@ public final class WaitText {
         if (awaited.kind() == AwaitedState.Kind.READY_TO_ADOPT) {
             return "you can now stop the server on "
                     + PendingAdoption.waitingNode(status).orElseThrow();
+        }
+        if (SourceStatus.isFollowing(status)) {
+            return "the standby cluster is " + SourceStatus.summary(status);
         }
         String primary = status.getPrimary().isEmpty() ? "no primary" : status.getPrimary() + " is primary";
         return primary + ", epoch " + status.getEpoch();

@@ -38,6 +38,9 @@ public record DurabilitySummary(Level level, String mode, String description) {
     }
 
     private static DurabilitySummary synchronous(ClusterStatus status, String mode) {
+        if (SourceStatus.isFollowing(status)) {
+            return new DurabilitySummary(Level.GOOD, mode, "applies after the promotion of this standby cluster");
+        }
         if (!WritablePrimary.isEstablished(status)) {
             return new DurabilitySummary(Level.BAD, mode, describeWithoutPrimary(status));
         }

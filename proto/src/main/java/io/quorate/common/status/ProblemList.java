@@ -74,7 +74,9 @@ public final class ProblemList {
                     ProblemCode.STATUS_UNCONFIRMED,
                     "no majority confirmed this status: it shows only what the reachable agents know",
                     quorumHint(status)));
-        } else if (status.getPrimary().isEmpty() && !isMissingPrimaryReported(status)) {
+        } else if (status.getPrimary().isEmpty()
+                && !SourceStatus.isFollowing(status)
+                && !isMissingPrimaryReported(status)) {
             problems.add(problem("", ProblemCode.NO_PRIMARY, "no primary: the cluster accepts no writes"));
         } else if (!status.getPrimary().isEmpty()) {
             WritablePrimary.clusterObstacle(status)

@@ -57,6 +57,9 @@ public final class WritablePrimary {
      * health of the primary's PostgreSQL server.
      */
     public static Optional<String> clusterObstacle(ClusterStatus status) {
+        if (SourceStatus.isFollowing(status)) {
+            return Optional.of(SourceStatus.NO_PRIMARY);
+        }
         if (!status.hasLease()) {
             return Optional.of(
                     status.getPause().getStopped() ? "the cluster is stopped" : "no primary: no node holds the lease");

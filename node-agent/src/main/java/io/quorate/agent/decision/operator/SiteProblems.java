@@ -68,6 +68,7 @@ public final class SiteProblems {
                         && new Cascade(view, node).upstream().isEmpty())
                 .toList();
         return standby.canBeSynchronous()
+                && view.holder().isPresent()
                 && view.streamsFromPrimary(standby.id())
                 && !new SiteSelection(view.state(), view.holder().orElseThrow())
                         .select(direct)
