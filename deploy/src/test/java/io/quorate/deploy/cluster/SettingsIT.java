@@ -100,7 +100,7 @@ class SettingsIT {
                     StandardOpenOption.APPEND);
             cluster.restartAgent("n1");
 
-            String note = "but the active value is 16MB: the setting cannot be changed";
+            String note = "but the active value is 16MB: change it with 'clusterctl policy set'";
             for (String text : List.of(note, "ALTER SYSTEM RESET work_mem")) {
                 cluster.awaitThat(
                         "the status has the note " + text,
