@@ -83,6 +83,7 @@ parts_by_subject() {
     prepare='ensure prometheus chromium' slow_part monitoring AlertsIT,PageIT,OddPageIT,ExplainIT,ClusterctlIT
     needs_root=yes prepare='ensure vde-switch vde-wirefilter' slow_part sites SitesIT
     slow_part "read replicas" ReadReplicaIT
+    needs_root=yes slow_part "standby clusters" 'StandbyCluster*IT'
     slow_part "logical consumers" SubscriberIT
     prepare='ensure haproxy' test_part "logical consumers with PostgreSQL 17" deploy DebeziumIT -Dpostgres.version=17
     slow_part "agent upgrades" RollingUpgradeIT

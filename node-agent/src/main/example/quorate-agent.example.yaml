@@ -120,6 +120,21 @@ http:
 # Unit: true or false. Default: load_balance of this node's entry in peers.
 #load_balance: false
 
+# The primary that a new standby cluster follows. 'quorate-agent init --source' writes this section.
+source:
+  # All hosts that can become the source's primary.
+  # Unit: host:port, separated by commas. Default: none, the cluster has its own primary.
+  #hosts: db1:5432,db2:5432
+  # With true, connections to the source need TLS with channel binding. Otherwise they use it if the source offers it.
+  # Unit: true or false. Default: false.
+  require_tls: false
+  # The source's pgBackRest stanza, from which the nodes read backups and WAL.
+  # Unit: name. Default: none.
+  #stanza: west
+  # The directory with that stanza.
+  # Unit: absolute path. Default: the repository in pgBackRest's configuration file.
+  #repository: /mnt/backups
+
 # A program that the agent runs when this node's role changes. Failover does not wait for it, so do not use it for
 # fencing.
 hooks:

@@ -92,7 +92,11 @@ final class FreshHosts implements AutoCloseable {
         return Files.notExists(directory.resolve(host));
     }
 
-    /** Returns all command lines recorded so far. */
+    boolean isStopped(String host) {
+return network.pids(host).isEmpty();
+}
+
+/** Returns all command lines recorded so far. */
     List<String> typed() {
         return List.copyOf(typed);
     }
@@ -130,7 +134,7 @@ final class FreshHosts implements AutoCloseable {
                 environment, COMMAND, network.on(host, ServerAccount.command(List.of("bash", "-c", prefix + line))));
     }
 
-    private Path data(String host) {
+    Path data(String host) {
         return directory.resolve(host).resolve("data");
     }
 

@@ -29,10 +29,17 @@ final class ServerProbe implements AutoCloseable {
     private static final String CONNECTION_REJECTED = "28000";
 
     private final String url;
+private final String epochExpression;
     private @Nullable Connection connection;
     private long lastAttempt = System.nanoTime() - BETWEEN_ATTEMPTS.toNanos();
 
     ServerProbe(String url) {
+this(url, "current_setting('quorate.epoch')");
+}
+
+/** Creates a probe with another SQL expression for the number that increases with every promotion. */
+ServerProbe(String url, String epochExpression) {
+this.epochExpression = epochExpression;
         this.url = url;
     }
 
@@ -53,7 +60,7 @@ final class ServerProbe implements AutoCloseable {
     /** Returns the epoch that the server reports, or empty if it is in recovery or does not respond. */
     OptionalLong writableEpoch() {
         try {
-            String epoch = value("SELECT CASE WHEN NOT pg_is_in_recovery() THEN current_setting('quorate.epoch') END");
+            String epoch = value("SELECT CASE WHEN NOT pg_is_in_recovery() THEN " + epochExpression + " END");
             return epoch == null ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(epoch));
         } catch (SQLException e) {
             return OptionalLong.empty();
