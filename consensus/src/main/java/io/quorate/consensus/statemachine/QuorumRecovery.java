@@ -11,6 +11,7 @@ import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PauseState;
 import io.quorate.consensus.model.Placement;
 import io.quorate.consensus.model.ReservedTimeline;
+import io.quorate.consensus.model.StandbyCluster;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.Vacancy;
 import io.quorate.consensus.model.WalPosition;
@@ -103,6 +104,10 @@ public final class QuorumRecovery {
         // The lost majority may have completed a demotion, after which the source may have been promoted.
         ClusterState base = last.isDemoting() ? SourceTransitions.demoted(last, Optional.empty()) : last;
         return base.change()
+                // It may also have promoted this cluster again, so the shutdown checkpoint proves nothing any more.
+                .standby(base.standby()
+                        .map(known -> new StandbyCluster(
+                                known.phase(), known.source(), known.since(), known.upstream(), Optional.empty())))
                 .members(Layout.of(survivors).withoutMissingUpstreams())
                 .departed(departed(last, lost))
                 .lastRaftIncarnation(Member.FIRST_INCARNATION)

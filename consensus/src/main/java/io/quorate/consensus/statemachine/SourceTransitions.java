@@ -145,7 +145,11 @@ final class SourceTransitions {
                 .systemIdentifier(Optional.of(command.systemIdentifier()))
                 .lastTimeline(reservedUpTo(state, timeline.number()))
                 .standby(Optional.of(new StandbyCluster(
-                        Phase.FOLLOWING, standby.source(), standby.since(), Optional.of(server), standby.demotedAt())))
+                        Phase.FOLLOWING,
+                        standby.source(),
+                        standby.since(),
+                        Optional.of(server),
+                        standby.demotedAt().filter(end -> !server.isPrimary()))))
                 .build());
     }
 

@@ -16,6 +16,7 @@ import static io.quorate.consensus.model.ClusterStates.witness;
 
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.CommandSamples;
+import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.model.AccessSamples;
 import io.quorate.consensus.model.ClusterRelease;
 import io.quorate.consensus.model.ClusterSettings;
@@ -31,12 +32,14 @@ import io.quorate.consensus.model.PolicyVersion;
 import io.quorate.consensus.model.ReservedTimeline;
 import io.quorate.consensus.model.Schedule;
 import io.quorate.consensus.model.ScheduledOperations;
+import io.quorate.consensus.model.StandbyCluster;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.Vacancy;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
@@ -91,6 +94,9 @@ final class StateSamples {
         samples.put("state-ending", detaching(false));
         samples.put("state-ended", detaching(true));
         samples.put("state-doubted", ClusterStates.suspected());
+        for (StandbyCluster.Phase phase : StandbyCluster.Phase.values()) {
+            samples.put("state-" + phase.name().toLowerCase(Locale.ROOT), withSource(phase));
+        }
         return samples;
     }
 
@@ -172,6 +178,19 @@ final class StateSamples {
                 .change()
                 .formatVersion(ClusterCommand.RECONFIGURATION_FORMAT)
                 .policies(new PolicyLog(List.of(active, desired), Optional.of(active), List.of(ClusterStates.EPOCH)))
+                .build();
+    }
+
+    private static ClusterState withSource(StandbyCluster.Phase phase) {
+        return ClusterStates.bootstrapped()
+                .change()
+                .formatVersion(SourceCommand.FORMAT)
+                .standby(Optional.of(new StandbyCluster(
+                        phase,
+                        ClusterStates.SOURCE,
+                        EPOCH,
+                        Optional.of(ClusterStates.sourceServer(false, 2)),
+                        Optional.of(position("0/3000100")))))
                 .build();
     }
 }

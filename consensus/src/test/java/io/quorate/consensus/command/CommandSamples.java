@@ -89,6 +89,7 @@ public final class CommandSamples {
                 new ClusterCommand.ReleaseLease(NODE_A, EPOCH, 0, Optional.empty(), Optional.empty(), "server died"));
         addAfterTheLease(samples);
         addWithLaterFormats(samples);
+        addStandbyCluster(samples);
         return samples;
     }
 
@@ -258,5 +259,18 @@ public final class CommandSamples {
         samples.put("promises", new Evidence.Promises(PROMISES));
         samples.put("operator-choice", new Evidence.OperatorChoice(7, PROMISES));
         return samples;
+    }
+
+    private static void addStandbyCluster(Map<String, ClusterCommand> samples) {
+        samples.put(
+                "found-with-source",
+                new ClusterCommand.FoundCluster(
+                        "orders", List.of(data(NODE_A)), ClusterSettings.DEFAULT, Optional.of(ClusterStates.SOURCE)));
+        samples.put("follow-source", new SourceCommand.Follow(EPOCH, ClusterStates.SOURCE, true));
+        samples.put(
+                "record-source",
+                new SourceCommand.Report(EPOCH, SYSTEM_IDENTIFIER, ClusterStates.sourceServer(true, 3)));
+        samples.put("promote-cluster", new SourceCommand.Promote(EPOCH, PROMISES, true, 4096, "forced"));
+        samples.put("forget-source", new SourceCommand.Forget(EPOCH));
     }
 }

@@ -16,6 +16,7 @@ public final class ClusterStates {
     public static final Epoch EPOCH = new Epoch(1);
     public static final Timeline TIMELINE = new Timeline(2);
     public static final Lsn FORK = Lsn.parse("0/2000000");
+    public static final Source SOURCE = new Source(List.of("s1:5432", "s2:5432"), true, "orders", "/backups");
 
     private ClusterStates() {}
 
@@ -179,5 +180,11 @@ public final class ClusterStates {
 
     public static WalPosition position(long timeline, String lsn) {
         return new WalPosition(new Timeline(timeline), Lsn.parse(lsn));
+    }
+
+    /** Returns the first host of {@link #SOURCE} on a timeline that has forked from timeline 1. */
+    public static SourceServer sourceServer(boolean isPrimary, long timeline) {
+        return new SourceServer(
+                "s1:5432", isPrimary, position(timeline, "0/4000000"), List.of(position(1, "0/2000000")));
     }
 }

@@ -18,6 +18,7 @@ import io.quorate.consensus.command.Evidence;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.command.RecordCertificate;
 import io.quorate.consensus.command.RevokeAccess;
+import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.command.UpdateRotation;
 import io.quorate.consensus.command.UseEagerFailover;
 import io.quorate.consensus.model.AccessSamples;
@@ -25,6 +26,7 @@ import io.quorate.consensus.model.AccessState;
 import io.quorate.consensus.model.AuthorityRotation;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.DatabaseReplacement;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Epoch;
@@ -51,6 +53,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Generates random commands that a cluster might propose. Most are valid for the state, and many are slightly wrong.
@@ -92,6 +95,36 @@ final class RandomCommands {
                         number,
                         state.sync().map(SyncReplication::revision).orElse(1L));
             default -> next(state);
+        };
+    }
+
+    /** Returns a command like {@link #withPolicy} or {@link #withRestores}, or one for standby clusters. */
+    ClusterCommand withSource(ClusterState state) {
+        return switch (random.nextInt(state.isFollowing() ? 12 : 80)) {
+            case 0 -> new SourceCommand.Follow(epoch(state), ClusterStates.SOURCE, random.nextBoolean());
+            case 1 -> new SourceCommand.Forget(epoch(state));
+            case 2 ->
+                new SourceCommand.Report(
+                        epoch(state),
+                        state.systemIdentifier().orElse(1L) + random.nextInt(8) / 7,
+                        ClusterStates.sourceServer(
+                                random.nextBoolean(), timeline(state).number() + random.nextInt(3)));
+            case 3 ->
+                new SourceCommand.Promote(
+                        epoch(state),
+                        Stream.generate(this::node)
+                                .limit(random.nextInt(4))
+                                .map(node -> new Promise(
+                                        node,
+                                        position(state),
+                                        incarnation(node),
+                                        state.lastEpoch().next()))
+                                .toList(),
+                        random.nextBoolean(),
+                        0,
+                        "ops");
+            case 4 -> withRestores(state);
+            default -> withPolicy(state);
         };
     }
 

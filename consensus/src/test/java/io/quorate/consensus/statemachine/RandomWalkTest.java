@@ -66,6 +66,9 @@ class RandomWalkTest {
         assertThat(walk(current, new RandomCommands(new Random(SEED))::withRestores, "restores", applied, refused))
                 .as("grants in a walk with restores")
                 .isPositive();
+        for (int i = 0; i < 3; i++) {
+            walk(current, new RandomCommands(new Random(SEED + i))::withSource, "source walk " + i, applied, refused);
+        }
         assertThat(walkFromSuspicions(applied, refused))
                 .as("grants during a suspicion")
                 .isPositive();

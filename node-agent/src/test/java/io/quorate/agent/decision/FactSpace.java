@@ -107,6 +107,7 @@ final class FactSpace {
             }
             visitStopping(renewals, visitor);
             visitDetaching(renewals, visitor);
+            visitDemoting(renewals, visitor);
             visitEager(visitor);
             visitCrashed(renewals, visitor);
             visitPort(visitor);
@@ -237,6 +238,15 @@ final class FactSpace {
             Fact end = standing.isMine() ? Fact.GIVEN_BACK : Fact.RELEASED;
             for (Fact besides : List.of(end, Fact.FENCE_STANDS, Fact.FAILED, Fact.CAN_HAND_OVER)) {
                 FactSet facts = FactSet.of(end, Fact.PROMOTION_RECORDED).with(besides, true);
+                renewals.forEach(renewal -> visitor.accept(with(renewal, Receiver.CUT, Lineage.NOT_TOLD, facts)));
+            }
+        }
+
+        /** Visits a cluster that is being demoted to a standby cluster. */
+        private void visitDemoting(List<Renewal> renewals, Consumer<NodeFacts> visitor) {
+            FactSet demoting =
+                    FactSet.of(Fact.DEMOTING, Fact.FENCE_STANDS).with(Fact.PAUSED, standing == Standing.MINE_PAUSED);
+            for (FactSet facts : List.of(demoting, demoting.with(Fact.PROMOTION_RECORDED, standing.isMine()))) {
                 renewals.forEach(renewal -> visitor.accept(with(renewal, Receiver.CUT, Lineage.NOT_TOLD, facts)));
             }
         }

@@ -162,8 +162,16 @@ class NodeRulesExhaustiveTest {
     @Test
     void a_standby_is_shut_down_with_the_cluster_only_when_no_node_holds_the_lease() {
         everywhere((facts, action) -> action != NodeAction.SHUT_DOWN
+                || facts.is(Fact.DEMOTING)
                 || facts.standing() == Standing.MINE_PAUSED
                 || facts.standing() == Standing.VACANT);
+    }
+
+    @Test
+    void a_demotion_shuts_down_only_a_recorded_primary_with_a_safe_lease() {
+        everywhere((facts, action) -> action != NodeAction.SHUT_DOWN
+                || !facts.is(Fact.DEMOTING)
+                || (facts.standing() == Standing.MINE_SAFE && facts.isPrimary() && facts.is(Fact.PROMOTION_RECORDED)));
     }
 
     @Test

@@ -19,6 +19,8 @@ import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Source;
 import io.quorate.consensus.model.SourceServer;
+import io.quorate.consensus.model.StandbyCluster;
+import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -112,10 +114,34 @@ public record PromotionCheck(
                         .contains(status(node).state());
     }
 
-    /** Returns false if the node has another history than the source for one of its timelines. */
+    private Optional<WalPosition> ownDemotion() {
+        return view().state().standby().flatMap(StandbyCluster::demotedAt);
+    }
+
+    private boolean isOwn(Timeline timeline) {
+        return view().state().history().stream().anyMatch(own -> own.timeline().equals(timeline));
+    }
+
+    /** Returns true if the node is still on a timeline that this cluster has given up for an older one of the source. */
+    private boolean awaitsRewind(NodeId node) {
+        return ownDemotion().isEmpty()
+                && view().state()
+                        .sourceServer()
+                        .filter(source -> !isOwn(source.position().timeline()))
+                        .filter(source -> view().state().history().stream()
+                                .anyMatch(own -> own.timeline()
+                                                .isAfter(source.position().timeline())
+                                        && !own.timeline().isAfter(end(node).timeline())
+                                        && (source.isPrimary()
+                                                || source.position().lsn().isAfter(own.forkLsn()))))
+                        .isPresent();
+    }
+
+    /** Returns false if the node's timeline is not part of the source's history, although its number suggests so. */
     private boolean sharesHistory(NodeId node) {
-        return status(node).remarks().problems().stream()
-                .noneMatch(problem -> problem.code() == ProblemCode.WAL_DIVERGED);
+        return !awaitsRewind(node)
+                && status(node).remarks().problems().stream()
+                        .noneMatch(problem -> problem.code() == ProblemCode.WAL_DIVERGED);
     }
 
     private Comparator<NodeId> rank() {
@@ -136,7 +162,10 @@ public record PromotionCheck(
             }
             if (host instanceof Known known && !end(self).reaches(known.server().position())) {
                 return Optional.of(known.server().address() + " has WAL that " + self
-                        + " has not received; stop that server to give up its WAL");
+                        + (known.server().continues(end(self))
+                                ? " has not received; "
+                                : " can receive only after a rewind, which needs a primary: promote the source again and repeat the demotion, or ")
+                        + "stop that server to give up its WAL");
             }
         }
         if (checkpoint.isPresent()) {
@@ -181,8 +210,10 @@ public record PromotionCheck(
 
     /** Returns the amount of WAL that the source or another node is known to have had beyond this node's. */
     private long missingBytes() {
+        Stream<WalPosition> demotions =
+                Stream.concat(ownDemotion().stream(), survey.known().flatMap(host -> host.demotedAt().stream()));
         return Stream.concat(
-                        view().state().sourceServer().map(SourceServer::position).stream(),
+                        Stream.concat(demotions, view().state().sourceServer().map(SourceServer::position).stream()),
                         view().state().members().keySet().stream()
                                 .filter(node -> isStandby(node) && sharesHistory(node))
                                 .map(this::end))
@@ -194,7 +225,11 @@ public record PromotionCheck(
 
     private RoleChange decide() {
         long missing = missingBytes();
-        boolean isComplete = checkpoint.isPresent() && missing == 0 && sharesHistory(self);
+        // This cluster's own checkpoint says nothing about the commits on a timeline that the source has written.
+        boolean coversSource = !isOwn(end(self).timeline())
+                || survey.known()
+                        .allMatch(host -> isOwn(host.server().position().timeline()));
+        boolean isComplete = checkpoint.isPresent() && missing == 0 && sharesHistory(self) && coversSource;
         boolean isSafe = isComplete && isSourceDemoted();
         boolean isLossless = isSafe || (isComplete && haveAllAnswered());
         List<String> findings = new ArrayList<>(survey.descriptions());

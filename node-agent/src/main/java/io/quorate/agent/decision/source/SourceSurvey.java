@@ -98,8 +98,15 @@ public record SourceSurvey(ClusterView view, List<SourceHost> hosts) {
                 .map(host -> new SourceCommand.Report(state.lastEpoch(), host.systemIdentifier(), host.server()));
     }
 
+    /** Returns true if the host has a later timeline than the recorded one, or WAL that a member lacks. */
     private boolean isNeeded(Known host) {
-        return view.state().sourceServer().isEmpty()
+        return view.state()
+                        .sourceServer()
+                        .map(last -> host.server()
+                                .position()
+                                .timeline()
+                                .isAfter(last.position().timeline()))
+                        .orElse(true)
                 || view.state().members().keySet().stream()
                         .flatMap(node -> view.positionOf(node).stream())
                         .anyMatch(own -> !own.reaches(host.server().position()));

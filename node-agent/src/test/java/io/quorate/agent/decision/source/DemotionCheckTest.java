@@ -1,0 +1,79 @@
+package io.quorate.agent.decision.source;
+
+import static io.quorate.agent.decision.source.TestSurveys.SILENT;
+import static io.quorate.agent.decision.source.TestSurveys.at;
+import static io.quorate.agent.decision.source.TestSurveys.primary;
+import static io.quorate.agent.decision.source.TestSurveys.standby;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.agent.decision.operator.TestCluster;
+import io.quorate.agent.decision.source.RoleChange.Verdict;
+import io.quorate.agent.observation.Remarks;
+import io.quorate.agent.observation.SlotReport;
+import io.quorate.agent.peer.StatusBuilder;
+import io.quorate.consensus.command.SourceCommand;
+import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.PauseState;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class DemotionCheckTest {
+    private static final SourceHost CAUGHT_UP = standby("s1", at(5, 10_000));
+
+    private final TestCluster cluster = TestCluster.healthy();
+
+    @Test
+    void a_planned_demotion_needs_a_host_that_has_caught_up() {
+        assertThat(check(CAUGHT_UP, SILENT).command())
+                .contains(new SourceCommand.Follow(TestCluster.EPOCH, ClusterStates.SOURCE, false));
+        assertThat(check(standby("s1", at(4, 10_000))).verdict()).isEqualTo(Verdict.NOT_YET);
+        cluster.reports(StatusBuilder.primary("node-a").position(5, 1L << 32));
+        assertThat(check(CAUGHT_UP).verdict()).isEqualTo(Verdict.NOT_YET);
+    }
+
+    @Test
+    void a_silent_source_and_a_paused_cluster_are_refused() {
+        assertThat(check(SILENT).verdict()).isEqualTo(Verdict.REFUSED);
+        cluster.pause(PauseState.Kind.PAUSED);
+        assertThat(check(CAUGHT_UP).verdict()).isEqualTo(Verdict.REFUSED);
+    }
+
+    @Test
+    void a_cluster_without_a_primary_can_only_follow_a_writable_source() {
+        cluster.withoutHolder(false);
+        assertThat(check(CAUGHT_UP).verdict()).isEqualTo(Verdict.NOT_YET);
+        RoleChange change = check(primary("s1", at(106, 9000)));
+        assertThat(change.command()).contains(new SourceCommand.Follow(TestCluster.EPOCH, ClusterStates.SOURCE, true));
+        assertThat(change.reason()).contains("discarded");
+    }
+
+    @Test
+    void a_repeated_demotion_changes_nothing_unless_the_source_has_gone_back_to_an_older_timeline() {
+        TestSurveys surveys = new TestSurveys();
+        surveys.recorded(primary("s1", at(6, 1100)));
+        assertThat(Stream.of(SILENT, primary("s1", at(6, 1200)), primary("s2", at(4, 900)))
+                        .map(host -> new DemotionCheck(surveys.of(host), ClusterStates.SOURCE, false)
+                                .run()
+                                .verdict()))
+                .containsExactly(Verdict.ALREADY_DONE, Verdict.ALREADY_DONE, Verdict.ACCEPTED);
+    }
+
+    @Test
+    void the_loss_of_a_logical_slot_must_be_accepted() {
+        SlotReport slots = new SlotReport(
+                TestCluster.EPOCH,
+                List.of(new SlotReport.Slot("changes", "app", "pgoutput", SlotReport.Status.PROTECTED, "")));
+        cluster.reports(StatusBuilder.primary("node-a").remarks(Remarks.NONE.withSlots(Optional.of(slots))));
+        assertThat(check(CAUGHT_UP).reason()).contains("--accept-slot-loss to drop changes");
+        assertThat(new DemotionCheck(new SourceSurvey(cluster.view(), List.of(CAUGHT_UP)), ClusterStates.SOURCE, true)
+                        .run()
+                        .verdict())
+                .isEqualTo(Verdict.ACCEPTED);
+    }
+
+    private RoleChange check(SourceHost... hosts) {
+        return new DemotionCheck(new SourceSurvey(cluster.view(), List.of(hosts)), ClusterStates.SOURCE, false).run();
+    }
+}
