@@ -111,7 +111,7 @@ final class Schema {
             Setting.defaulted("source.require_tls", Scope.SHARED, Format.SWITCH, "false");
     static final Setting<String> SOURCE_STANZA = Setting.optional("source.stanza", Scope.SHARED, Format.STANZA, "none");
     static final Setting<Path> SOURCE_REPOSITORY = Setting.optional(
-            "source.repository", Scope.SHARED, Format.PATH, "the repository in pgBackRest's configuration file");
+            "source.repository", Scope.FILE, Format.PATH, "the repository in pgBackRest's configuration file");
 
     static final Setting<Path> HOOKS_ON_ROLE_CHANGE =
             Setting.optional("hooks.on_role_change", Scope.PROGRAM, Format.PATH, "none, no program is called");
