@@ -4,13 +4,30 @@ groups:
   - name: quorate
     rules:
       - alert: QuorateNoPrimary
-        expr: sum by (cluster) (quorate_is_primary) == 0
+        expr: sum by (cluster) (quorate_is_primary) == 0 unless max by (cluster) (quorate_standby_cluster) == 1
         for: 30s
         labels:
           severity: critical
         annotations:
           summary: "Clients cannot write in {{ $labels.cluster }}"
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratenoprimary
+
+      - alert: QuorateSourceIsPrimary
+        expr: max by (cluster) (quorate_problem{code="source_is_primary"}) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "Both {{ $labels.cluster }} and its former source have a primary"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratesourceisprimary
+
+      - alert: QuorateSourceUnavailable
+        expr: max by (cluster) (quorate_problem{code="source_unavailable"}) == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The standby cluster {{ $labels.cluster }} finds no primary among its source hosts"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratesourceunavailable
 
       - alert: QuorateNoMajority
         expr: max by (cluster) (2 * quorate_members_reachable > bool quorate_members) == 0
@@ -206,7 +223,7 @@ groups:
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratepaused
 
       - alert: QuorateNewEpoch
-        expr: max by (cluster) (quorate_epoch) > min_over_time((max by (cluster) (quorate_epoch) > 0)[10m:10s])
+        expr: max by (cluster) (quorate_epoch) > min_over_time((max by (cluster) (quorate_epoch) > 0)[10m:10s]) unless max by (cluster) (quorate_standby_cluster) == 1
         labels:
           severity: info
         annotations:

@@ -12,6 +12,7 @@ import io.quorate.proto.v1.NodeRole;
 import io.quorate.proto.v1.NodeState;
 import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.PauseState;
+import io.quorate.proto.v1.StandbyCluster;
 import io.quorate.proto.v1.StatusSource;
 import io.quorate.proto.v1.SyncMember;
 import io.quorate.proto.v1.SyncReplication;
@@ -70,6 +71,30 @@ public final class Statuses {
     /** Returns the status that the other two nodes report after the third node is lost. */
     public static ClusterStatus.Builder degraded() {
         return healthy().setMembers(2, unreachable("n3", 12_300));
+    }
+
+    /** Returns the status of a healthy standby cluster. */
+    public static ClusterStatus.Builder following() {
+        ClusterStatus.Builder status = healthy()
+                .clearPrimary()
+                .clearLease()
+                .clearLeaseRemainingMs()
+                .clearSync()
+                .setMembers(0, standby("n1"));
+        status.getMembersBuilderList()
+                .forEach(member -> member.setLagBytes(2048).getStatusBuilder().setUpstream("source-cluster"));
+        status.getStandbyBuilder()
+                .setPhase(StandbyCluster.Phase.PHASE_FOLLOWING)
+                .getSourceBuilder()
+                .addHosts("db1:5432")
+                .addHosts("db2:5432");
+        status.getStandbyBuilder()
+                .getUpstreamBuilder()
+                .setAddress("db1:5432")
+                .setPrimary(true)
+                .getPositionBuilder()
+                .setTimeline(3);
+        return status;
     }
 
     /** Returns the status that n1 reports without a quorum. */

@@ -4,6 +4,7 @@ import io.quorate.client.ClusterClient;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.Requester;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.RunBackupRequest;
 import java.time.Duration;
@@ -46,7 +47,7 @@ final class BackupNowCommand implements Callable<Integer> {
 
     private ExitCode createBackup(ClusterClient client, ClusterStatus status) {
         if (status.getPrimary().isEmpty()) {
-            invocation.progress("clusterctl: refused: there is no primary");
+            invocation.progress("clusterctl: refused: " + SourceStatus.whyNoPrimary(status, "there is no primary"));
             return ExitCode.REFUSED;
         }
         RunBackupRequest request = RunBackupRequest.newBuilder()

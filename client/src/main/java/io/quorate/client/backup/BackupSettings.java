@@ -21,6 +21,8 @@ public record BackupSettings(SettingsDraft settings) {
     public static final String KEEP = "backup.keep";
     public static final String CONFIG = BackupLocation.CONFIG;
     public static final String FROM_STANDBY = "backup.from_standby";
+    /** Names the stanza of a former source that the cluster may write to. A request for it applies to the resulting stanza. */
+    static final String TAKE_OVER = "backup.take_over";
     /** The prefix of the dump settings. Dumps need no other settings. */
     public static final String DUMPS = "dump.";
 
@@ -59,6 +61,11 @@ public record BackupSettings(SettingsDraft settings) {
             changed.put(ARCHIVE_MODE, "on");
         }
         BackupLocation after = BackupLocation.of(changed);
+        if (requested.containsKey(TAKE_OVER)) {
+            changed.put(TAKE_OVER, changed.getOrDefault(STANZA, cluster));
+        } else if (!after.equals(before)) {
+            changed.remove(TAKE_OVER);
+        }
         // A setup without options for the schedule or the retention repairs a command that does not run pgBackRest.
         boolean mayServe = command.contains("archive-push") || !LOCATION.containsAll(requested.keySet());
         boolean isKept =

@@ -6,6 +6,7 @@ import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.Requester;
 import io.quorate.client.settings.SettingsChange;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.GetBackupsReply;
 import io.quorate.proto.v1.RunBackupRequest;
@@ -111,6 +112,12 @@ public final class BackupSetupCommand implements Callable<Integer> {
             })
     private boolean createsStanza;
 
+    @Option(
+            names = "--take-over",
+            description =
+                    "After the promotion of a standby cluster, continue in the stanza of its former source, which must not write there again.")
+    private boolean takesOver;
+
     @Option(names = "--off", description = "Disable backups. The repository and the WAL archive are left unchanged.")
     private boolean isOff;
 
@@ -139,7 +146,8 @@ public final class BackupSetupCommand implements Callable<Integer> {
     private ExitCode setUp(ClusterClient client, ClusterStatus status) {
         boolean isApplied = !isOff && !options.isDryRun();
         if (createsStanza && status.getPrimary().isEmpty()) {
-            invocation.progress("clusterctl: refused: there is no primary that could create the stanza");
+            invocation.progress("clusterctl: refused: "
+                    + SourceStatus.whyNoPrimary(status, "there is no primary that could create the stanza"));
             return ExitCode.REFUSED;
         }
         ExitCode result = change(client, status.getCluster());
@@ -151,6 +159,9 @@ public final class BackupSetupCommand implements Callable<Integer> {
                     .list(status, Set.of(status.getPrimary()), invocation.timeout(LISTING))
                     .values()
                     .forEach(this::reportRepository);
+        }
+        if (result == ExitCode.OK && isApplied && SourceStatus.isFollowing(status)) {
+            invocation.progress("clusterctl: WAL archiving and backups begin when this standby cluster is promoted");
         }
         return result;
     }
@@ -211,6 +222,7 @@ public final class BackupSetupCommand implements Callable<Integer> {
                 BackupSettings.VERIFICATION,
                 verificationSchedule != null ? verificationSchedule : formerVerifyOption);
         putIfGiven(changes, BackupSettings.KEEP, keep);
+        putIfGiven(changes, BackupSettings.TAKE_OVER, takesOver ? "" : null);
         return new SettingsChange(invocation, spec.commandLine(), options).run(client, kept -> {
             BackupSettings settings = BackupSettings.of(kept.last());
             return isOff ? settings.off() : settings.with(changes, cluster);

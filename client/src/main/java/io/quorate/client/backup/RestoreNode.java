@@ -1,6 +1,7 @@
 package io.quorate.client.backup;
 
 import io.quorate.client.Outcome;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.DataDirectory;
@@ -14,6 +15,9 @@ import java.util.Optional;
 record RestoreNode(String name, boolean isPrimary) {
     /** Chooses the node. The outcome is Unreached if a later status may name one. */
     static Outcome<RestoreNode> choose(ClusterStatus status, Optional<String> wanted) {
+        if (SourceStatus.isFollowing(status)) {
+            return new Outcome.Refused<>(SourceStatus.NO_PRIMARY);
+        }
         List<MemberStatus> data = status.getMembersList().stream()
                 .filter(member -> member.getMember().getKind() != MemberKind.MEMBER_KIND_WITNESS
                         && !member.getMember().getNonVoting())

@@ -13,6 +13,7 @@ import io.quorate.client.model.DataNodes;
 import io.quorate.client.output.ProgressLine;
 import io.quorate.client.output.RetainedText;
 import io.quorate.common.RetainedDataAdvice;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.RetainedData;
 import io.quorate.proto.v1.UpgradeProgress;
@@ -66,7 +67,8 @@ final class RestoreUndo {
 
     private Outcome<UpgradeProgress> check(ClusterClient client, ClusterStatus status) {
         if (status.getPrimary().isEmpty()) {
-            return new Outcome.Refused<>("the restore cannot be undone: there is no primary");
+            return new Outcome.Refused<>(
+                    SourceStatus.whyNoPrimary(status, "the restore cannot be undone: there is no primary"));
         }
         Outcome<UpgradeProgress> answer =
                 client.upgrade(status, request().setDryRun(true).build(), progress -> {}, invocation.atLeast(CHECK));

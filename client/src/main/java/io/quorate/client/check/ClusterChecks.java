@@ -4,6 +4,7 @@ import io.quorate.client.check.Finding.Judgement;
 import io.quorate.common.status.BackupState;
 import io.quorate.common.status.MemberHealth;
 import io.quorate.common.status.PausedPrimary;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Durability;
@@ -43,6 +44,13 @@ final class ClusterChecks {
         if (!isConfirmed(status)) {
             return UNCONFIRMED;
         }
+        Optional<String> fault = SourceStatus.fault(status);
+        if (fault.isPresent()) {
+            return Judgement.critical(fault.get());
+        }
+        if (SourceStatus.isFollowing(status) && !status.getPause().getStopped()) {
+            return Judgement.ok("the standby cluster is " + SourceStatus.summary(status));
+        }
         String writable = status.getPrimary() + " accepts writes in epoch " + status.getEpoch();
         return WritablePrimary.obstacle(status)
                 .map(why -> Judgement.critical(PausedPrimary.withWayOut(why, status)))
@@ -63,6 +71,9 @@ final class ClusterChecks {
         }
         if (status.getSettings().getDurability() == Durability.DURABILITY_ASYNC) {
             return Judgement.ok("durability is async: commits do not wait for a standby");
+        }
+        if (SourceStatus.isFollowing(status)) {
+            return Judgement.ok("a standby cluster has no commits of its own");
         }
         if (!WritablePrimary.isEstablished(status)) {
             return Judgement.warning("epoch " + status.getEpoch() + " is not established yet");
@@ -122,6 +133,9 @@ final class ClusterChecks {
             return alarms.stream().anyMatch(NOT_RESTORABLE::contains)
                     ? Judgement.critical(text)
                     : Judgement.warning(text);
+        }
+        if (SourceStatus.isFollowing(status)) {
+            return Judgement.ok("backups begin after the promotion of this standby cluster");
         }
         if (state.areEnabled() && !BackupState.isReportedByPrimary(status)) {
             return Judgement.unknown("no primary is reporting the backup status; " + state.summary());

@@ -1,6 +1,7 @@
 package io.quorate.client.check;
 
 import io.quorate.client.check.Finding.Judgement;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ClusterSettings;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.LeaseFigures;
@@ -16,6 +17,9 @@ final class LeaseCheck {
     private LeaseCheck() {}
 
     static Judgement judge(ClusterStatus status) {
+        if (SourceStatus.isFollowing(status)) {
+            return Judgement.ok("a standby cluster grants no lease");
+        }
         String holder = status.getLease().getHolder();
         return status.getMembersList().stream()
                 .filter(member -> member.getMember().getName().equals(holder))

@@ -5,6 +5,7 @@ import io.quorate.common.status.MemberHealth;
 import io.quorate.common.status.MemberRole;
 import io.quorate.common.status.MemberState;
 import io.quorate.common.status.MemberView;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberStatus;
 
@@ -62,6 +63,9 @@ final class StateChecks {
         }
         if (view.name().equals(status.getPrimary())) {
             return Judgement.ok("the node is the primary");
+        }
+        if (SourceStatus.isFollowing(status) && SourceStatus.fault(status).isPresent()) {
+            return Judgement.unknown("the replication lag is unknown while the source has no primary");
         }
         return view.lagBytes()
                 .map(lag -> Judgement.fromThresholds(thresholds, lag, Unit.BYTES.text(lag) + " behind the primary"))

@@ -8,6 +8,7 @@ import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.FormatWait;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.Requester;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ChangePolicyReply;
 import io.quorate.proto.v1.ChangePolicyRequest;
 import io.quorate.proto.v1.ClusterStatus;
@@ -122,7 +123,7 @@ final class PolicySetCommand implements Callable<Integer> {
                 .progressWait(TIMEOUT)
                 .untilStatus(
                         client,
-                        status -> stateOf.apply(status) == PolicyState.PENDING
+                        status -> stateOf.apply(status) == PolicyState.PENDING && !SourceStatus.isFollowing(status)
                                 ? Optional.of(PolicyText.pendingReason(status))
                                 : Optional.empty(),
                         reason -> invocation.progress(
@@ -131,7 +132,7 @@ final class PolicySetCommand implements Callable<Integer> {
             PolicyState state = stateOf.apply(done.value());
             invocation.result(
                     () -> PolicyText.changeJson(change, state), () -> PolicyText.result(number, done.value()));
-            return state == PolicyState.ACTIVE ? ExitCode.OK : ExitCode.REFUSED;
+            return state == PolicyState.SUPERSEDED ? ExitCode.REFUSED : ExitCode.OK;
         }
         invocation.result(
                 () -> PolicyText.changeJson(change, PolicyState.PENDING),

@@ -6,6 +6,7 @@ import io.quorate.client.output.TextTable;
 import io.quorate.client.output.TextTable.Cell;
 import io.quorate.common.status.DurabilitySummary;
 import io.quorate.common.status.PolicyValues;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.common.status.WritablePrimary;
 import io.quorate.proto.v1.ChangePolicyReply;
 import io.quorate.proto.v1.ClusterSettings;
@@ -52,7 +53,8 @@ final class PolicyText {
     /** Returns what the activation of the desired policy is waiting for. */
     static String pendingReason(ClusterStatus status) {
         if (status.getPrimary().isEmpty()) {
-            return "there is no primary, and the election follows the active policy: see 'clusterctl status'";
+            return SourceStatus.whyNoPrimary(
+                    status, "there is no primary, and the election follows the active policy: see 'clusterctl status'");
         }
         if (!WritablePrimary.isEstablished(status)) {
             return status.getPrimary() + " has not established its epoch, which can require more standbys";
@@ -76,8 +78,11 @@ final class PolicyText {
         return lines.isEmpty() ? List.of("the desired policy already has these values") : lines;
     }
 
-    /** Describes a version that is no longer pending. */
+    /** Describes a version for which there is nothing more to wait. */
     static String result(long number, ClusterStatus status) {
+        if (status.hasPendingPolicy() && number == desired(status).getNumber()) {
+            return "policy " + number + " is recorded, and becomes active when this standby cluster is promoted\n";
+        }
         if (number != status.getActivePolicy()) {
             return "policy " + number + " was superseded by policy "
                     + desired(status).getNumber() + ": see 'clusterctl policy history'\n";

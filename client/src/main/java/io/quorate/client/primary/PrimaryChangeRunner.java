@@ -7,6 +7,7 @@ import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.ProgressWait;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.SlotCondition;
 import io.quorate.proto.v1.SwitchoverProgress;
@@ -54,6 +55,10 @@ final class PrimaryChangeRunner {
     }
 
     private ExitCode ask(BinaryOperator<String> question, ClusterStatus status) {
+        if (SourceStatus.isFollowing(status)) {
+            invocation.progress("clusterctl: refused: " + SourceStatus.NO_PRIMARY);
+            return ExitCode.REFUSED;
+        }
         String primary = status.getPrimary().isEmpty() ? "no primary" : status.getPrimary();
         status.getSlotsList().stream()
                 .filter(slot -> slot.getCondition() == SlotCondition.SLOT_CONDITION_UNPROTECTED)

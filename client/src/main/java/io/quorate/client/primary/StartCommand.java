@@ -9,8 +9,10 @@ import io.quorate.client.invocation.ProgressWait;
 import io.quorate.client.invocation.Requester;
 import io.quorate.client.model.AwaitedState;
 import io.quorate.client.model.UnmetConditions;
+import io.quorate.client.output.DisplayNames;
 import io.quorate.client.output.JsonText;
 import io.quorate.common.OperationCode;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.PauseState;
 import java.time.Duration;
@@ -97,9 +99,11 @@ public final class StartCommand implements Callable<Integer> {
         invocation.result(
                 () -> JsonText.of(json -> json.object(fields -> {
                     fields.field("stopped", false);
-                    fields.field("primary", primary);
+                    fields.field("primary", DisplayNames.orNull(primary));
                 })),
-                () -> "started: " + primary + " is the primary, and the cluster is healthy\n");
+                () -> SourceStatus.isFollowing(done.value())
+                        ? "started: the standby cluster is healthy\n"
+                        : "started: " + primary + " is the primary, and the cluster is healthy\n");
         return ExitCode.OK;
     }
 }

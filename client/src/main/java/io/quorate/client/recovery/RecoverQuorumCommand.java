@@ -8,6 +8,7 @@ import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.NodeNameConverter;
 import io.quorate.client.invocation.Requester;
 import io.quorate.client.invocation.Timeouts;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ClusterStatus;
 import java.time.Duration;
 import java.util.Optional;
@@ -83,7 +84,7 @@ public final class RecoverQuorumCommand implements Callable<Integer> {
         }
         Outcome<RecoveryPlan> planned =
                 client.planRecovery(status, lost, Requester.name(), invocation.timeout(ORDER_TIMEOUT));
-        return invocation.report(planned, plan -> confirmed == null ? propose(plan) : carryOut(client, plan));
+        return invocation.report(planned, plan -> confirmed == null ? propose(plan) : carryOut(client, status, plan));
     }
 
     private ExitCode propose(RecoveryPlan plan) {
@@ -92,7 +93,7 @@ public final class RecoverQuorumCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    private ExitCode carryOut(ClusterClient client, RecoveryPlan plan) {
+    private ExitCode carryOut(ClusterClient client, ClusterStatus status, RecoveryPlan plan) {
         plan.best().getPlanList().forEach(invocation::progress);
         RecoveryOrderResults results = new RecoveryOrderResults(
                 client.takeRecoveryOrder(plan, Requester.name(), invocation.atLeast(ORDER_TIMEOUT)));
@@ -105,11 +106,12 @@ public final class RecoverQuorumCommand implements Callable<Integer> {
             }
             return results.exitCode();
         }
+        invocation.progress(SourceStatus.isFollowing(status) ? "waiting for a quorum" : "waiting for a primary");
         return await(client, plan, Timeouts.of(invocation.timeout(TIMEOUT)));
     }
 
     private ExitCode await(ClusterClient client, RecoveryPlan plan, Timeouts waiting) {
-        invocation.progress("waiting for a primary");
+
         Optional<ClusterStatus> recovered;
         try (ClusterClient survivors = client.ofSurvivors(plan)) {
             // Only the recovered Raft group can confirm a status, because the previous one has no majority.
@@ -117,7 +119,7 @@ public final class RecoverQuorumCommand implements Callable<Integer> {
                     .progressWait(TIMEOUT)
                     .untilStatus(
                             survivors,
-                            status -> status.getPrimary().isEmpty()
+                            status -> status.getPrimary().isEmpty() && !SourceStatus.isFollowing(status)
                                     ? Optional.of("there is no primary")
                                     : Optional.empty(),
                             reason -> {});

@@ -3,6 +3,7 @@ package io.quorate.client.recovery;
 import io.quorate.client.RecoveryPlan;
 import io.quorate.client.output.JsonText;
 import io.quorate.common.Durations;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ClusterStatus;
 import java.util.List;
 import java.util.Optional;
@@ -45,7 +46,10 @@ public final class RecoveryText {
     public String result(Optional<ClusterStatus> recovered, long elapsedMs) {
         return recovered
                         .map(status -> "recover-quorum done after " + Durations.formatSeconds(elapsedMs) + ": "
-                                + status.getPrimary() + " is primary, epoch " + status.getEpoch())
+                                + (SourceStatus.isFollowing(status)
+                                        ? "the standby cluster has a quorum"
+                                        : status.getPrimary() + " is primary")
+                                + ", epoch " + status.getEpoch())
                         .orElseGet(() -> "recover-quorum: every survivor has accepted the order for recovery "
                                 + plan.best().getRecovery() + ", but there is no primary after "
                                 + Durations.formatSeconds(elapsedMs))
@@ -68,7 +72,7 @@ public final class RecoveryText {
             fields.field("log_index", plan.best().getLogIndex());
             fields.texts("plan", plan.best().getPlanList());
             fields.field("taken", isAccepted);
-            fields.text("primary", recovered.map(ClusterStatus::getPrimary));
+            fields.text("primary", recovered.map(ClusterStatus::getPrimary).filter(name -> !name.isEmpty()));
             fields.number("epoch", recovered.map(ClusterStatus::getEpoch));
             fields.number("elapsed_ms", elapsedMs);
         }));

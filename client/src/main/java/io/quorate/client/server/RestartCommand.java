@@ -13,6 +13,7 @@ import io.quorate.client.model.DataNodes;
 import io.quorate.client.schedule.AtOption;
 import io.quorate.common.status.PendingSettings;
 import io.quorate.common.status.RollingRestartPlan;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ScheduledTask;
 import io.quorate.proto.v1.ScheduledTask.Kind;
@@ -176,6 +177,9 @@ public final class RestartCommand implements Callable<Integer> {
         }
         List<String> managed = RollingRestartPlan.managedNodes(status);
         boolean wantsPrimary = role.equals(Roles.PRIMARY);
+        if (wantsPrimary && SourceStatus.isFollowing(status)) {
+            return new Outcome.Refused<>(SourceStatus.NO_PRIMARY);
+        }
         return new Outcome.Done<>(
                 name -> managed.contains(name) && (role.isEmpty() || wantsPrimary == name.equals(status.getPrimary())));
     }

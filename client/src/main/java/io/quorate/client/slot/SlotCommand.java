@@ -3,6 +3,7 @@ package io.quorate.client.slot;
 import io.quorate.client.Outcome;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.ParentCommand;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ClusterStatus;
 import java.time.Duration;
 import java.util.List;
@@ -27,7 +28,8 @@ public final class SlotCommand extends ParentCommand {
     /** Returns the status if it shows the slots, which needs a primary whose agent reports them. */
     static Outcome<ClusterStatus> withSlots(ClusterStatus status) {
         if (status.getPrimary().isEmpty()) {
-            return new Outcome.Refused<>("the cluster has no primary: see 'clusterctl status'");
+            return new Outcome.Refused<>(
+                    SourceStatus.whyNoPrimary(status, "the cluster has no primary: see 'clusterctl status'"));
         }
         boolean isReported = status.getMembersList().stream()
                 .filter(member -> member.getMember().getName().equals(status.getPrimary()))

@@ -5,6 +5,7 @@ import io.quorate.client.output.Style;
 import io.quorate.client.output.TextTable;
 import io.quorate.client.output.TextTable.Cell;
 import io.quorate.common.Durations;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.LeaseFigures;
 import io.quorate.proto.v1.MemberKind;
@@ -43,7 +44,9 @@ public final class LeaseText {
     public static String table(ClusterStatus status, Style style) {
         TextTable table = new TextTable(HEADINGS, RIGHT_ALIGNED);
         status.getMembersList().forEach(member -> table.add(row(status, member, style)));
-        return header(status) + "\n" + table.render();
+        String note =
+                SourceStatus.isFollowing(status) ? "no node holds the lease: " + SourceStatus.NO_PRIMARY + "\n" : "";
+        return header(status) + note + "\n" + table.render();
     }
 
     /** Returns the lease statistics that the member reported, or empty for a witness or an unreachable node. */

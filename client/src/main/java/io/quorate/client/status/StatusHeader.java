@@ -30,7 +30,7 @@ final class StatusHeader {
     /** Returns all header lines except the first. */
     String details(ClusterStatus status) {
         StringBuilder lines = new StringBuilder();
-        if (status.hasStandby()) {
+        if (SourceStatus.hasSource(status)) {
             lines.append("standby cluster: ")
                     .append(SourceStatus.summary(status))
                     .append('\n');
@@ -65,6 +65,9 @@ final class StatusHeader {
     /** Returns one line that says which node accepts writes, like the first line of the web page. */
     String writableLine(ClusterStatus status) {
         WriteAvailability availability = WriteAvailability.of(status);
+        if (availability.isStandbyCluster()) {
+            return style.bold(availability.headline()) + ": " + availability.reason();
+        }
         return availability.writes() == WriteAvailability.Writes.YES
                 ? style.bold(availability.headline())
                 : style.red(availability.headline() + ": " + availability.reason());

@@ -179,7 +179,7 @@ public final class StatusJson {
     }
 
     private static void writeStandbyCluster(JsonText json, ClusterStatus status) throws IOException {
-        if (!status.hasStandby()) {
+        if (!SourceStatus.hasSource(status)) {
             json.nullField("standby_cluster");
             return;
         }

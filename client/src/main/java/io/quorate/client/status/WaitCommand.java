@@ -39,6 +39,7 @@ import picocli.CommandLine.TypeConversionException;
             "  running, paused   automatic actions are enabled, disabled",
             "  quorum            a majority of the voters responds",
             "  ready-to-adopt    all agents are up, and the server to adopt only has to be stopped",
+            "A standby cluster is healthy without a primary if all its nodes stream from the source.",
             "Unmet conditions are printed to stderr whenever they change. The exit code is 6 after a timeout."
         },
         footer = {"  clusterctl wait --for healthy --timeout 5min", "  clusterctl wait --for primary=n2"})

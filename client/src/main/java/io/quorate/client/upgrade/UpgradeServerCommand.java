@@ -13,6 +13,7 @@ import io.quorate.client.model.DataNodes;
 import io.quorate.client.operations.OperationsCancelCommand;
 import io.quorate.client.output.ProgressLine;
 import io.quorate.common.OperationKind;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.RetainedData;
 import io.quorate.proto.v1.UpgradeProgress;
@@ -176,7 +177,7 @@ public final class UpgradeServerCommand implements Callable<Integer> {
     /** Returns the result of the upgrade check on each data node, by name. */
     private Outcome<SortedMap<String, Outcome<UpgradeProgress>>> check(ClusterClient client, ClusterStatus status) {
         if (status.getPrimary().isEmpty()) {
-            return new Outcome.Refused<>("there is no primary");
+            return new Outcome.Refused<>(SourceStatus.whyNoPrimary(status, "there is no primary"));
         }
         return invocation
                 .progressWaitAtLeast(CHECK)

@@ -53,7 +53,7 @@ class CompletionCommandTest {
     void commands_are_completed() throws Exception {
         assertThat(complete("clusterctl ")).contains("status", "wait", "switchover", "recover-quorum", "completion");
         assertThat(complete("clusterctl sw")).containsExactly("switchover");
-        assertThat(complete("clusterctl -o json st")).containsExactly("status", "stop", "start");
+        assertThat(complete("clusterctl -o json st")).containsExactly("status", "standby-cluster", "stop", "start");
     }
 
     @Test

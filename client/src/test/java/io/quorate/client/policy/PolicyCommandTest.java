@@ -120,6 +120,16 @@ class PolicyCommandTest {
         assertThat(clusterctl.run("check", "lease").status()).isZero();
     }
 
+    @Test
+    void a_standby_cluster_records_the_policy_without_waiting() {
+        report(Statuses.following().setActivePolicy(3).setPendingPolicy(ASYNC));
+
+        Result result = clusterctl.run("policy", "set", "durability=async", "--yes", "--timeout=5");
+
+        assertThat(result.status()).isZero();
+        assertThat(result.out()).contains("becomes active when this standby cluster is promoted");
+    }
+
     private void report(ClusterStatus.Builder status) {
         agent.service()
                 .status(with(status.setFormatVersion(FormatWait.RECONFIGURATION_FORMAT)

@@ -156,6 +156,22 @@ class AlertsIT {
                         "1+0x2"));
     }
 
+    @Test
+    void a_standby_cluster_raises_alerts_only_about_its_source() throws IOException {
+        String labels = "{cluster=\"demo\",node=\"n1\"";
+        expectSoFar(120);
+        expect(240, FIRING, "QuorateSourceUnavailable");
+        expect(300, FIRING, "QuorateSourceIsPrimary", NEW_EPOCH);
+        runPromtool(
+                "1m",
+                Map.of(
+                        "quorate_is_primary" + labels + "}", "0 0 0 0 0 1",
+                        "quorate_standby_cluster" + labels + "}", "1 1 1 1 1 0",
+                        "quorate_epoch" + labels + "}", "1 2 2 2 2 3",
+                        "quorate_problem" + labels + ",code=\"source_unavailable\"}", "_ _ _ 1 1 stale",
+                        "quorate_problem" + labels + ",code=\"source_is_primary\"}", "_ _ _ _ _ 1"));
+    }
+
     /** Expects that exactly these alerts have fired at any time so far. */
     private void expectSoFar(int second, String... alerts) {
         expect(second, "max_over_time(" + FIRING + "[1d])", alerts);

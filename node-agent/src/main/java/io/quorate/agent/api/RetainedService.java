@@ -2,6 +2,7 @@ package io.quorate.agent.api;
 
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
+import io.quorate.agent.decision.operator.ClusterConditions;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.operations.OperationHandle;
 import io.quorate.agent.operations.RunningOperations;
@@ -111,6 +112,7 @@ public final class RetainedService extends RetainedServiceGrpc.RetainedServiceIm
                         views.now().state().replacements()));
         ClusterView view = views.now();
         if (view.primary().isEmpty()
+                && !ClusterConditions.isSourceUp(view)
                 && entry.system().isPresent()
                 && entry.system().equals(view.state().systemIdentifier())) {
             item.addUses("recovering the cluster, which has no reachable primary");

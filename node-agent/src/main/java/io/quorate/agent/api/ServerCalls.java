@@ -127,7 +127,12 @@ final class ServerCalls {
         options.node()
                 .flatMap(node -> CloneSources.refusal(view, self, new NodeId(node)))
                 .ifPresent(refusals::add);
-        if (options.isFromBackup()
+        if (options.isFromBackup() && view.state().isFollowing()) {
+            if (BackupPlan.forStandbys(view.state()).isEmpty()) {
+                refusals.add(
+                        "the source's backup repository is unknown: name it with 'clusterctl standby-cluster demote --source-stanza'");
+            }
+        } else if (options.isFromBackup()
                 && !BackupPlan.isConfigured(
                         view.state().postgresSettings().settings().parameters())) {
             refusals.add("the cluster has no backup repository: run 'clusterctl backup setup' first");

@@ -11,6 +11,7 @@ import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.rpc.Refusals;
 import io.quorate.agent.rpc.RequestChecks;
 import io.quorate.agent.rpc.UpgradeStream;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.Backup;
 import io.quorate.proto.v1.GetBackupsReply;
@@ -76,6 +77,9 @@ public final class BackupCalls {
             String type = request.getType().isEmpty() ? "incr" : request.getType();
             if (!TYPES.contains(type)) {
                 throw Refusals.invalid("invalid value \"" + type + "\" for backup type: expected full, diff or incr");
+            }
+            if (views.now().state().isFollowing()) {
+                throw Refusals.refused(SourceStatus.NO_PRIMARY);
             }
             if (!request.getProve() && !views.now().primary().equals(Optional.of(self))) {
                 throw Refusals.refused(self + " is not the primary: backups are taken only on the primary");

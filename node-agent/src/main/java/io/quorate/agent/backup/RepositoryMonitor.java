@@ -150,7 +150,8 @@ final class RepositoryMonitor implements AutoCloseable {
             } finally {
                 startNanos = Optional.empty();
             }
-            scheduleNext(startGeneration, Duration.ofNanos(System.nanoTime() - start));
+            scheduleNext(
+                    startGeneration, assignment.state().isFollowing(), Duration.ofNanos(System.nanoTime() - start));
             return Optional.empty();
         };
     }
@@ -207,11 +208,11 @@ final class RepositoryMonitor implements AutoCloseable {
         }
     }
 
-    private synchronized void scheduleNext(long startGeneration, Duration taken) {
+    private synchronized void scheduleNext(long startGeneration, boolean isFollowing, Duration taken) {
         if (startGeneration == generation) {
             long pause =
                     Math.min(MAX_INTERVAL.toNanos(), Math.max(MIN_INTERVAL.toNanos(), taken.toNanos() * PAUSE_FACTOR));
-            boolean isUnsettled = contents.isEmpty() || difference.isPresent();
+            boolean isUnsettled = !isFollowing && (contents.isEmpty() || difference.isPresent());
             dueNanos = System.nanoTime() + (isUnsettled ? RETRY.toNanos() : pause);
         }
     }

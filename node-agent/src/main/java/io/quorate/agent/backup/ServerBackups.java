@@ -117,6 +117,9 @@ public final class ServerBackups {
         BackupPlanValidation validation = new BackupPlanValidation(context, plan.get());
         Optional<String> found = validation.obstacle(before, deadline);
         if (found.isEmpty()) {
+            found = validation.sourceConflict(wanted.parameters(), deadline);
+        }
+        if (found.isEmpty()) {
             validation.permitNewStanza(before, wanted.parameters(), deadline);
         }
         return found.stream().toList();
@@ -205,6 +208,7 @@ public final class ServerBackups {
             throws IOException, InterruptedException {
         lastInspected = Optional.empty();
         return attempt(limit, deadline -> {
+            new StanzaRecord(context, plan).renewUntilPromotion(Instant.now());
             boolean isNew = new StanzaRecord(context, plan).mayCreate(Instant.now());
             PgBackRest tool = new PgBackRest(context, plan);
             BackupInfo info = isNew ? tool.info(deadline) : tool.infoOfExistingStanza(deadline);

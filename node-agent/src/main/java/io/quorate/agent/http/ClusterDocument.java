@@ -75,7 +75,7 @@ final class ClusterDocument {
 
     private static String standbyRole(Member member, NodeSnapshot snapshot) {
         if (!snapshot.isInSyncSet(member.id())) {
-            return "replica";
+            return snapshot.isStandbyLeader(member.id()) ? "standby_leader" : "replica";
         }
         return snapshot.isSynchronous(member.id()) ? "sync_standby" : "quorum_standby";
     }

@@ -22,8 +22,8 @@ final class HealthChecks {
                             "/leader")
                     .ignoringTags(),
             HealthCheck.of(
-                    "Always fails, because Quorate does not support standby clusters.",
-                    (snapshot, query) -> false,
+                    "This is a standby cluster, and this node is the first voter by name that accepts read-only connections.",
+                    (snapshot, query) -> snapshot.isStandbyLeader(snapshot.node()),
                     "/standby-leader",
                     "/standby_leader"),
             HealthCheck.of(

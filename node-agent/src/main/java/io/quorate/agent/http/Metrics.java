@@ -83,6 +83,10 @@ final class Metrics {
                 "quorate_client_certificate_expiry_timestamp_seconds",
                 "Time at which the first listed client certificate expires that is neither revoked nor renewed. Absent if there is none.",
                 snapshot.state().access().firstExpiryMs().map(time -> time / MILLIS));
+        add(
+                "quorate_standby_cluster",
+                "1 if this is a standby cluster, which follows a source and has no primary.",
+                snapshot.state().isFollowing());
         add("quorate_raft_term", "Current Raft term.", snapshot.leadership().term());
         add("quorate_has_leader", "1 if this node knows the current Raft leader.", snapshot.knowsLeader());
         add(

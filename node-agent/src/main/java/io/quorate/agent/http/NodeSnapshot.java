@@ -157,4 +157,23 @@ public record NodeSnapshot(
     boolean isPaused() {
         return state.pause().blocksLeaseChanges();
     }
+
+    /** Returns true if the member stands for Patroni's standby leader, which tools expect exactly one node to be. */
+    boolean isStandbyLeader(NodeId member) {
+        return state.isFollowing()
+                && knowsLeader()
+                && state.layout().voters().stream()
+                        .sorted()
+                        .filter(voter -> statusOf(voter)
+                                .filter(said -> said.role() == NodeRole.STANDBY
+                                        && said.admitsClients().orElse(false))
+                                .isPresent())
+                        .findFirst()
+                        .equals(Optional.of(member));
+    }
+
+    /** Returns true if no node holds the lease although one should. */
+    boolean isUnlocked() {
+        return state.lease().isEmpty() && !state.isFollowing();
+    }
 }

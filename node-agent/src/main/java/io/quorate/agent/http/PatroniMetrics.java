@@ -39,7 +39,7 @@ final class PatroniMetrics {
         boolean isInSyncSet = snapshot.isStandby() && snapshot.isInSyncSet(snapshot.node());
         boolean isSynchronous = isInSyncSet && snapshot.isSynchronous(snapshot.node());
         add("patroni_primary", "1 if this node accepts writes from clients.", snapshot.isPrimary());
-        add("patroni_standby_leader", "Always 0.", false);
+        add("patroni_standby_leader", "1 if /standby-leader passes.", snapshot.isStandbyLeader(snapshot.node()));
         add("patroni_replica", "1 if this node is a standby.", role == NodeRole.STANDBY);
         add("patroni_sync_standby", "1 if this standby has every acknowledged write.", isSynchronous);
         add("patroni_quorum_standby", "1 if this standby takes part in quorum commit.", isInSyncSet && !isSynchronous);
@@ -109,8 +109,8 @@ final class PatroniMetrics {
     private void cluster() {
         add(
                 "patroni_cluster_unlocked",
-                "1 if no node holds the lease.",
-                snapshot.state().lease().isEmpty());
+                "1 if no node holds the lease, except in a standby cluster.",
+                snapshot.isUnlocked());
         add("patroni_failsafe_mode_is_active", "Always 0, because Quorate needs no failsafe mode.", false);
         add(
                 "patroni_dcs_last_seen",

@@ -18,21 +18,26 @@ import java.util.stream.Stream;
  * primary fails.
  */
 final class PrimaryWal {
-    private final WalHistory history;
-    private final Optional<WalPosition> end;
+    private final Function<WalPosition, Optional<Long>> missingBytes;
 
-    private PrimaryWal(WalHistory history, Optional<WalPosition> end) {
-        this.history = history;
-        this.end = end;
+    private PrimaryWal(Function<WalPosition, Optional<Long>> missingBytes) {
+        this.missingBytes = missingBytes;
     }
 
     static PrimaryWal of(NodeSnapshot snapshot) {
+        if (snapshot.state().isFollowing()) {
+            return new PrimaryWal(own -> snapshot.state()
+                    .sourceServer()
+                    .filter(source -> snapshot.knowsLeader() && source.continues(own))
+                    .map(source -> source.position().lsn().bytesSince(own.lsn())));
+        }
         WalHistory history = snapshot.state().walHistory();
         // A partitioned node would compare itself with a stale position from the Raft log, and report zero lag forever.
         Stream<Optional<WalPosition>> known = snapshot.knowsLeader()
                 ? Stream.of(reported(snapshot), recorded(snapshot), last(snapshot))
                 : Stream.of(reported(snapshot));
-        return new PrimaryWal(history, known.flatMap(Optional::stream).max(history::compare));
+        Optional<WalPosition> end = known.flatMap(Optional::stream).max(history::compare);
+        return new PrimaryWal(own -> end.flatMap(last -> history.missingBytes(own, last)));
     }
 
     private static Optional<WalPosition> reported(NodeSnapshot snapshot) {
@@ -67,9 +72,7 @@ final class PrimaryWal {
     }
 
     private Optional<Long> lagOf(Optional<WalPosition> position) {
-        return end.isPresent() && position.isPresent()
-                ? history.missingBytes(position.get(), end.get())
-                : Optional.empty();
+        return position.flatMap(missingBytes);
     }
 
     private static Optional<WalPosition> position(NodeStatus status, Function<NodeStatus, Optional<Lsn>> lsn) {

@@ -46,7 +46,7 @@ final class StatusDocument {
         if (snapshot.isPaused()) {
             json.put("pause", true);
         }
-        if (snapshot.state().lease().isEmpty()) {
+        if (snapshot.isUnlocked()) {
             json.put("cluster_unlocked", true);
         }
         snapshot.leaderSeen().map(Instant::getEpochSecond).ifPresent(seen -> json.put("dcs_last_seen", seen));
@@ -64,7 +64,7 @@ final class StatusDocument {
     private static String role(NodeSnapshot snapshot) {
         return switch (snapshot.status().map(NodeStatus::role).orElse(NodeRole.UNKNOWN)) {
             case PRIMARY -> "primary";
-            case STANDBY -> "replica";
+            case STANDBY -> snapshot.isStandbyLeader(snapshot.node()) ? "standby_leader" : "replica";
             case WITNESS -> "witness";
             case UNKNOWN -> "unknown";
         };

@@ -2,7 +2,6 @@ package io.quorate.agent.recovery;
 
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
-import io.quorate.consensus.model.Vacancy;
 import io.quorate.consensus.model.WalPosition;
 import io.quorate.consensus.statemachine.QuorumRecovery;
 import java.util.ArrayList;
@@ -20,14 +19,15 @@ public record RecoveryPlan(RecoveryOrder order, NodeId self) {
     /** Returns the description as lines without terminators. */
     public List<String> lines() {
         ClusterState state = order.command().state();
-        Vacancy vacancy = state.vacancy().orElseThrow();
+        String lastSeen = state.vacancy()
+                .map(vacancy -> "primary " + vacancy.lastHolder() + position(vacancy.position()))
+                .orElse("a standby cluster");
         List<String> lines = new ArrayList<>(List.of(
                 "recovery " + order.number() + " of cluster " + order.cluster() + ", as seen from " + self,
                 "  survivors  " + String.join(", ", names(order.survivors())),
                 "  Raft log   up to term " + order.command().logTerm() + ", index "
                         + order.command().logIndex() + " (use the survivor with the most recent Raft log)",
-                "  last seen  primary " + vacancy.lastHolder() + position(vacancy.position()) + ", "
-                        + state.history().size() + " promotions",
+                "  last seen  " + lastSeen + ", " + state.history().size() + " promotions",
                 "  begins at  epoch " + state.lastEpoch().next() + ", timelines above "
                         + state.lastTimeline().orElseThrow().timeline()));
         if (order.members().stream().anyMatch(member -> member.moves() > 0)) {
@@ -35,8 +35,20 @@ public record RecoveryPlan(RecoveryOrder order, NodeId self) {
                     .forEach(member ->
                             lines.add("  addresses  " + member.id() + ": " + String.join(", ", member.addresses())));
         }
-        lines.addAll(QuorumRecovery.keepsAllMembers(state) ? notesOnNewAddresses() : notesOnLostNodes());
+        if (state.isFollowing()) {
+            lines.addAll(notesOnStandbyCluster());
+        } else {
+            lines.addAll(QuorumRecovery.keepsAllMembers(state) ? notesOnNewAddresses() : notesOnLostNodes());
+        }
         return lines;
+    }
+
+    private static List<String> notesOnStandbyCluster() {
+        return List.of(
+                "",
+                "PostgreSQL restarts on each survivor, and the cluster remains a standby cluster.",
+                "Any other node is treated as permanently lost. Its host must be powered off or unreachable for all clients.",
+                "");
     }
 
     private static List<String> notesOnNewAddresses() {

@@ -11,6 +11,7 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.rpc.ClusterViews;
 import io.quorate.common.OperationKind;
 import io.quorate.common.status.RollingRestartPlan;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.ScheduledPlan;
@@ -43,7 +44,7 @@ record SchedulePlanner(ClusterView view, ClusterStatus status, Survey survey) {
     /** Returns why the task cannot be planned now, or empty if it can. */
     Optional<String> obstacle(ScheduledTask task) {
         if (view.primary().isEmpty()) {
-            return Optional.of("the cluster has no running primary");
+            return Optional.of(SourceStatus.whyNoPrimary(status, "the cluster has no running primary"));
         }
         Optional<String> unusable = task.node().flatMap(node -> new TargetServer(view, node).refusal());
         if (task.kind() != ScheduledTask.Kind.RESTART_PENDING) {

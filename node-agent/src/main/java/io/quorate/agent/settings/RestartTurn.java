@@ -40,13 +40,13 @@ final class RestartTurn {
     }
 
     /**
-     * Returns the number of standbys that restart before this one. Without a primary the result is 0, because no commit
+     * Returns the number of standbys that restart before this one. During a failover the result is 0, because no commit
      * waits for a standby then, and one standby must take over.
      */
     private long standbysBefore(ClusterState state) {
         Optional<NodeId> holder = state.lease().map(Lease::holder);
         return state.members().values().stream()
-                .filter(member -> member.isData() && holder.isPresent())
+                .filter(member -> member.isData() && (holder.isPresent() || state.isFollowing()))
                 .map(Member::id)
                 .filter(node -> !holder.equals(Optional.of(node)) && node.compareTo(self) < 0)
                 .count();

@@ -2,12 +2,15 @@ package io.quorate.agent.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.decision.operator.TestCluster;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.Incarnation;
+import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.WalPosition;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -204,6 +207,26 @@ class HealthCheckTest {
 
         assertThat(codeOf("/liveness", snapshot)).isEqualTo(HttpAnswer.OK);
         assertThat(codeOf("/primary", snapshot)).isEqualTo(HttpAnswer.UNAVAILABLE);
+    }
+
+    @Test
+    void a_standby_cluster_serves_reads_and_measures_its_lag_against_the_source() {
+        NodeSnapshotBuilder snapshot = NodeSnapshotBuilder.standby()
+                .reports(NodeSnapshotBuilder.standbyStatus(ClusterStates.NODE_A))
+                .state(TestCluster.following(
+                        ClusterStates.healthy(),
+                        new WalPosition(ClusterStates.TIMELINE, new Lsn(NodeSnapshotBuilder.END + 100))));
+
+        assertThat(passingPaths(snapshot))
+                .contains("/replica", "/read-only", "/readiness")
+                .doesNotContain("/", "/primary", "/standby-leader");
+        assertThat(codeOf("/replica?lag=100", snapshot)).isEqualTo(HttpAnswer.OK);
+        assertThat(codeOf("/replica?lag=99", snapshot)).isEqualTo(HttpAnswer.UNAVAILABLE);
+        assertThat(Metrics.of(snapshot.build()))
+                .containsPattern("quorate_lag_bytes.* 100.0")
+                .containsPattern("quorate_standby_cluster.* 1.0");
+        assertThat(passingPaths(snapshot.silent(ClusterStates.NODE_A))).contains("/standby-leader");
+        assertThat(passingPaths(snapshot.noLeader())).doesNotContain("/standby-leader", "/readiness");
     }
 
     private static StatusBuilder standby() {

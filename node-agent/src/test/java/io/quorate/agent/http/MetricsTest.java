@@ -48,6 +48,7 @@ class MetricsTest {
                         "quorate_raft_term 3.0",
                         "quorate_renewal_seconds 0.004",
                         "quorate_renewal_worst_seconds 0.031",
+                        "quorate_standby_cluster 0.0",
                         "quorate_status_age_seconds 0.1",
                         "quorate_timeline 2.0",
                         "quorate_writes_wait 0.0");

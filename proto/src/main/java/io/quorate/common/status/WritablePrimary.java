@@ -57,12 +57,12 @@ public final class WritablePrimary {
      * health of the primary's PostgreSQL server.
      */
     public static Optional<String> clusterObstacle(ClusterStatus status) {
-        if (SourceStatus.isFollowing(status)) {
-            return Optional.of(SourceStatus.NO_PRIMARY);
-        }
+
         if (!status.hasLease()) {
             return Optional.of(
-                    status.getPause().getStopped() ? "the cluster is stopped" : "no primary: no node holds the lease");
+                    status.getPause().getStopped()
+                            ? "the cluster is stopped"
+                            : SourceStatus.whyNoPrimary(status, "no primary: no node holds the lease"));
         }
         String holder = status.getLease().getHolder();
         if (!status.getPrimary().equals(holder)) {

@@ -60,7 +60,12 @@ public record WriteAvailability(Writes writes, String primary, String reason) {
         return switch (writes) {
             case YES -> primary + " accepts writes";
             case NOT_KNOWN -> "Write availability is unknown";
-            case NO -> "Writes are unavailable";
+            case NO -> isStandbyCluster() ? "Read-only" : "Writes are unavailable";
         };
+    }
+
+    /** Returns true if writes are unavailable by design. */
+    public boolean isStandbyCluster() {
+        return reason.equals(SourceStatus.NO_PRIMARY);
     }
 }

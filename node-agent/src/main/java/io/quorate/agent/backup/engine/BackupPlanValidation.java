@@ -7,6 +7,8 @@ import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.format.MajorVersions;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Member;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -98,6 +100,32 @@ public final class BackupPlanValidation {
                 .repositoryPath(deadline)
                 .filter(path -> !Path.of(path).equals(Path.of(plan.repository().orElseThrow())))
                 .map(path -> tool.conflict("repo1-path=" + path));
+    }
+
+    /**
+     * Returns a problem if the stanza may belong to the cluster's present or former source. pgBackRest cannot detect that,
+     * because both have the same system identifier.
+     */
+    public Optional<String> sourceConflict(Map<String, String> wanted, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        ClusterState state = context.cluster().get().orElse(ClusterState.EMPTY);
+        boolean isPromoted = !state.isFollowing() && !state.isDemoting();
+        if (state.standby().isEmpty() || (isPromoted && plan.isTakenOver(wanted))) {
+            return Optional.empty();
+        }
+        BackupInfo info = new PgBackRest(context, plan).info(deadline);
+        boolean isOwn =
+                state.members().values().stream().map(Member::postgresAddress).anyMatch(info.servers()::contains);
+        boolean isNamedAsSource = BackupPlan.ofSource(
+                        state.standby().orElseThrow().source(), wanted)
+                .filter(plan::mayShareStanzaWith)
+                .isPresent();
+        return isNamedAsSource || (info.hasStanza() && !isOwn)
+                ? Optional.of("stanza \"" + plan.stanza()
+                        + "\" may belong to the source of this cluster: choose another name with --stanza, or "
+                        + (isPromoted ? "" : "promote the cluster and ")
+                        + "run 'clusterctl backup setup --take-over' once the source no longer writes there")
+                : Optional.empty();
     }
 
     private static Optional<BackupPlan> validPlan(Map<String, String> parameters) {

@@ -6,6 +6,7 @@ import io.quorate.agent.backup.model.BackupPlan;
 import io.quorate.agent.backup.model.RepositoryHealth.Detected;
 import io.quorate.agent.os.StateFile;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.consensus.model.ClusterState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,6 +48,19 @@ public final class StanzaRecord {
     /** Allows this node to create the stanza, unless it is known to have existed. */
     public void permitCreation(Instant now) throws IOException {
         write(PERMITTED, List.of(new Detected<>(PERMITTED, now)));
+    }
+
+    /**
+     * Keeps the permission valid in a standby cluster, which has no primary that could use it. If the cluster has never had a
+     * primary, it cannot have lost its stanza, so nodes that join later get the permission too.
+     */
+    public void renewUntilPromotion(Instant now) throws IOException {
+        ClusterState state = context.cluster().get().orElse(ClusterState.EMPTY);
+        if (state.isFollowing()
+                && read(EXISTS).isEmpty()
+                && (!state.hasHadLease() || !read(PERMITTED).isEmpty())) {
+            permitCreation(now);
+        }
     }
 
     public boolean mayCreate(Instant now) throws IOException {

@@ -55,8 +55,9 @@ public record BackupPlan(
     private static final String KEEP = PREFIX + "keep";
     private static final String CONFIG = PREFIX + "config";
     private static final String FROM_STANDBY = PREFIX + "from_standby";
+    private static final String TAKE_OVER = PREFIX + "take_over";
     private static final List<String> NAMES =
-            List.of(STANZA, REPOSITORY, CONFIG, FULL, INCREMENTALS, VERIFICATION, KEEP, FROM_STANDBY);
+            List.of(STANZA, REPOSITORY, CONFIG, FULL, INCREMENTALS, VERIFICATION, KEEP, FROM_STANDBY, TAKE_OVER);
 
     private static final int DEFAULT_KEEP = 2;
 
@@ -223,6 +224,11 @@ public record BackupPlan(
                 && (repository.isEmpty()
                         || other.repository.isEmpty()
                         || stanzaId().equals(other.stanzaId()));
+    }
+
+    /** Returns true if the parameters record the operator's consent to continue in this stanza of a former source. */
+    public boolean isTakenOver(Map<String, String> parameters) {
+        return stanza.equals(parameters.get(TAKE_OVER));
     }
 
     /** Returns the options that every pgBackRest command needs to locate the backups. */

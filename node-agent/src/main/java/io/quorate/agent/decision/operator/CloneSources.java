@@ -71,7 +71,7 @@ public final class CloneSources {
                         .isPresent()
                 && view.fresh(standby)
                         .filter(status -> status.state() == NodeState.CATCHING_UP
-                                && status.upstream().equals(view.primary()))
+                                && status.upstream().equals(view.followed()))
                         .filter(status -> status.remarks()
                                 .cause()
                                 .map(Remark::code)

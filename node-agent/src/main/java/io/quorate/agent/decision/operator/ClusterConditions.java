@@ -4,9 +4,12 @@ import io.quorate.agent.decision.Wording;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.common.Hint;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.consensus.model.ClusterRelease;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PauseState;
+import io.quorate.consensus.model.SourceServer;
 import java.util.List;
 import java.util.Optional;
 
@@ -30,7 +33,19 @@ public final class ClusterConditions {
             "the primary's agent can start PostgreSQL's programs",
             view -> view.primary().flatMap(node -> unavailablePrograms(view, node)));
 
+    static final Condition<ClusterView> NOT_STANDBY_CLUSTER = Condition.single(
+            "the cluster is not a standby cluster", view -> when(view.state().isFollowing(), SourceStatus.NO_PRIMARY));
+
     private ClusterConditions() {}
+
+    /** Returns true if this is a standby cluster whose source has a primary that no node has failed to reach. */
+    public static boolean isSourceUp(ClusterView view) {
+        return view.state().sourceServer().filter(SourceServer::isPrimary).isPresent()
+                && view.state().members().keySet().stream()
+                        .flatMap(node -> view.fresh(node).stream())
+                        .flatMap(status -> status.remarks().problems().stream())
+                        .noneMatch(problem -> problem.code() == ProblemCode.SOURCE_UNAVAILABLE);
+    }
 
     private static Conditions<ClusterView> with(Condition<ClusterView> pause) {
         return Conditions.<ClusterView>of(Condition.single(

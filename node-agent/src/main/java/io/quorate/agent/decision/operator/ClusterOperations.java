@@ -95,7 +95,7 @@ public final class ClusterOperations {
                         each.requestedBy(),
                         "releasing the data on " + each.holder(),
                         true)));
-        if (state.policies().isPending()) {
+        if (state.policies().isPending() && !state.isFollowing()) {
             PolicyVersion policy = state.desiredPolicy();
             all.add(entry(
                     OperationKind.POLICY_CHANGE,

@@ -37,6 +37,13 @@ final class Conditions<Q> {
         return new Conditions<>(all);
     }
 
+    /** Returns a copy with the condition as a new first step. */
+    Conditions<Q> after(Condition<Q> first) {
+        List<List<Condition<Q>>> all = new ArrayList<>(steps);
+        all.add(0, List.of(first));
+        return new Conditions<>(all);
+    }
+
     /** Adapts these conditions to a larger request type, from which {@code part} extracts the value to check. */
     <R> Conditions<R> within(Function<R, Q> part) {
         return new Conditions<>(steps.stream()

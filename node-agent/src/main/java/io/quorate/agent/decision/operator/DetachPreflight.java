@@ -9,6 +9,7 @@ import java.util.List;
 /** Implements rule O08, which checks whether the cluster can be detached from Quorate now. */
 public final class DetachPreflight {
     private static final Conditions<ClusterView> PRIMARY = ClusterConditions.ANY_CHANGE
+            .after(ClusterConditions.NOT_STANDBY_CLUSTER)
             .and(ClusterConditions.PRIMARY_HAS_PROGRAMS)
             .and(
                     Condition.single(

@@ -14,6 +14,7 @@ import java.util.Optional;
  */
 public final class FailoverPreflight {
     private static final Conditions<Target> TARGET = ClusterConditions.ANY_CHANGE
+            .after(ClusterConditions.NOT_STANDBY_CLUSTER)
             .<Target>within(Target::view)
             .and(Condition.single(
                     "the target does not hold the lease",

@@ -9,6 +9,7 @@ import io.quorate.agent.decision.Obstacle;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.common.Remark;
+import io.quorate.common.status.SourceStatus;
 import io.quorate.consensus.command.ClusterCommand.GrantLease;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.model.Member;
@@ -43,6 +44,9 @@ public record NextPrimary(boolean wouldBeElected, List<String> reasons) {
         if (view.state().release().isPresent()) {
             return notElected(
                     List.of(view.state().release().get().describe() + "; the lease is not granted to any other node"));
+        }
+        if (view.state().isFollowing()) {
+            return notElected(List.of(SourceStatus.NO_PRIMARY));
         }
         Set<String> obstacles = new LinkedHashSet<>();
         if (view.state().pause().blocksLeaseChanges()) {

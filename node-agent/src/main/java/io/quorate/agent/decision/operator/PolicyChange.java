@@ -149,7 +149,10 @@ public record PolicyChange(ClusterView view, ClusterSettings next, boolean mayWr
 
     private Optional<String> missingStandbys() {
         return when(
-                requiresMoreStandbys() && !mayWritesWait && readyStandbys() < next.requiredStandbys(),
+                requiresMoreStandbys()
+                        && !mayWritesWait
+                        && !view.state().isFollowing()
+                        && readyStandbys() < next.requiredStandbys(),
                 standbyShortage()
                         + ", so durability strict would block all commits: repair the standbys, or add --let-writes-wait");
     }

@@ -24,10 +24,16 @@ public final class ReinitPreflight {
                                     server.node()
                                             + " is the primary, and only a standby can be rebuilt: switch over to another node first")))
             .then(Condition.single(
-                    "the primary has every write: it is reachable, and its epoch is established",
+                    "the primary has every write: it is reachable, and its epoch is established; or the source of a standby cluster has a primary",
                     server -> when(
-                            server.view().primary().isEmpty()
-                                    || (server.view().state().established().isEmpty() && !isRewindRefused(server)),
+                            server.view().state().isFollowing()
+                                    ? !ClusterConditions.isSourceUp(server.view())
+                                    : server.view().primary().isEmpty()
+                                            || (server.view()
+                                                            .state()
+                                                            .established()
+                                                            .isEmpty()
+                                                    && !isRewindRefused(server)),
                             "no primary is known to have every write, so the data of " + server.node()
                                     + " may still be needed")));
 
@@ -70,6 +76,7 @@ public final class ReinitPreflight {
         int needed = server.view().state().settings().acknowledgements();
         return when(
                 isStrict
+                        && !server.view().state().isFollowing()
                         && !isRewindRefused(server)
                         && new SiteSelection(
                                                 server.view().state(),

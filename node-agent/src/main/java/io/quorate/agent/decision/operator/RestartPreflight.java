@@ -27,10 +27,13 @@ public final class RestartPreflight {
                                     server.node()
                                             + " is the primary: perform a switchover, which also restarts it, or restart it in place")))
             .then(Condition.single(
-                    "the cluster has a primary",
+                    "the cluster, or the source of a standby cluster, has a primary",
                     server -> when(
-                            server.view().primary().isEmpty(),
-                            "the cluster has no primary, and the election of a new one may need " + server.node())));
+                            server.view().primary().isEmpty() && !ClusterConditions.isSourceUp(server.view()),
+                            server.view().state().isFollowing()
+                                    ? "the source has no primary, and a promotion may need " + server.node()
+                                    : "the cluster has no primary, and the election of a new one may need "
+                                            + server.node())));
 
     private static final Conditions<TargetServer> WRITES = Conditions.of(Condition.single(
             "commits can proceed without this standby (unless `--let-writes-wait` is given)",
@@ -64,7 +67,9 @@ public final class RestartPreflight {
                 && view.fresh(node)
                         .filter(status -> status.state() == NodeState.STOPPED)
                         .isPresent();
-        if (isLeftStopped || view.state().settings().durability() == Durability.ASYNC) {
+        if (isLeftStopped
+                || view.state().isFollowing()
+                || view.state().settings().durability() == Durability.ASYNC) {
             return Optional.empty();
         }
         Optional<SyncReplication> recorded = view.state().established();

@@ -23,6 +23,7 @@ public final class RestorePreflight {
             "clusterctl restore --dry-run");
 
     private static final Conditions<ClusterView> CLUSTER = ClusterConditions.ANY_CHANGE
+            .after(ClusterConditions.NOT_STANDBY_CLUSTER)
             .and(
                     Condition.single(
                             "all agents support a restore without a primary",

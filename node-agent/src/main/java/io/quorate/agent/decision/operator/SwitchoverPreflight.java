@@ -22,6 +22,7 @@ import java.util.function.Predicate;
 /** Implements rule O01, which checks whether a switchover is possible now and selects its target. */
 public final class SwitchoverPreflight {
     private static final Conditions<ClusterView> PRIMARY = ClusterConditions.CHANGE_IN_PAUSE
+            .after(ClusterConditions.NOT_STANDBY_CLUSTER)
             .and(Condition.single(
                     "in a pause, all agents support Raft log format " + ClusterCommand.PAUSE_FORMAT,
                     view -> ClusterConditions.when(

@@ -10,6 +10,7 @@ import java.util.List;
 /** Implements rule O09, which checks whether the cluster can be upgraded to another major version of PostgreSQL now. */
 public final class UpgradePreflight {
     private static final Conditions<ClusterView> CLUSTER = ClusterConditions.ANY_CHANGE
+            .after(ClusterConditions.NOT_STANDBY_CLUSTER)
             .and(ClusterConditions.PRIMARY_HAS_PROGRAMS)
             .and(
                     Condition.single(

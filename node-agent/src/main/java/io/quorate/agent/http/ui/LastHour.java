@@ -38,7 +38,8 @@ final class LastHour {
         WRITES(0),
         PAUSED(1),
         NOT_KNOWN(2),
-        NO_WRITES(3);
+        NO_WRITES(3),
+        STANDBY_CLUSTER(4);
 
         private final int severity;
 
@@ -77,7 +78,7 @@ final class LastHour {
         return switch (Verdict.of(model, model.statusWithoutProblems()).writes()) {
             case YES -> model.state().pause().blocksLeaseChanges() ? Phase.PAUSED : Phase.WRITES;
             case NOT_KNOWN -> Phase.NOT_KNOWN;
-            case NO -> Phase.NO_WRITES;
+            case NO -> model.state().isFollowing() ? Phase.STANDBY_CLUSTER : Phase.NO_WRITES;
         };
     }
 

@@ -45,6 +45,9 @@ final class NowDocument {
         json.put("writes", Wording.word(verdict.writes()))
                 .put("headline", verdict.headline())
                 .put("detail", verdict.detail());
+        if (state.isFollowing()) {
+            json.put("standby_cluster", true);
+        }
         ArrayNode problems = json.putArray("problems");
         // Problems that differ only in their withheld details are listed once.
         PageProblem.all(model).stream().map(NowDocument::problem).distinct().forEach(problems::add);

@@ -22,7 +22,7 @@ function figure(hour, title, values, words, least) {
 }
 
 function strip(hour) {
-  const phases = [['good', 'yes'], ['warn', 'paused'], ['unknown', 'unknown'], ['bad', 'no']];
+  const phases = [['good', 'yes'], ['warn', 'paused'], ['unknown', 'unknown'], ['bad', 'no'], ['unknown', 'standby cluster']];
   const seen = phases.filter((phase, number) => hour.writes.includes(number));
   const paths = phases.map(([tone], number) => element(`path.${tone}`, {d: bars(hour, hour.writes, phase => phase === number ? 100 : 0)}));
   return element('figure',

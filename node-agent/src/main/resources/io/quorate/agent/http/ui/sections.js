@@ -5,7 +5,8 @@ const harmful = now => gathered(now.problems).filter(problem => problem.tone !==
 const heading = (title, now) => element('h2', title, !now.in_touch && ` (as last seen by ${now.node})`);
 
 function toneOf(now) {
-  return {yes: harmful(now).length ? 'warn' : 'good', no: 'bad', not_known: 'unknown'}[now.writes];
+  const isReadOnly = now.standby_cluster && now.writes === 'no' && harmful(now).every(problem => problem.tone !== 'bad');
+  return {yes: harmful(now).length ? 'warn' : 'good', no: 'bad', not_known: 'unknown'}[isReadOnly ? 'yes' : now.writes];
 }
 
 function otherPages(now) {
@@ -115,7 +116,7 @@ function operations(now) {
 
 // The bar and the time that is left are drawn by the page's tick.
 function lease(now) {
-  const held = now.lease ? `${now.lease.holder}, epoch ${now.lease.epoch}` : 'No lease holder';
+  const held = now.lease ? `${now.lease.holder}, epoch ${now.lease.epoch}` : now.standby_cluster ? 'None in a standby cluster' : 'No lease holder';
   const commits = now.commits.tone === 'good' ? now.commits.words : toned(now.commits.tone, now.commits.words);
   return [
     heading('Lease', now),

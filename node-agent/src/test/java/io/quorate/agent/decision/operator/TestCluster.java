@@ -18,10 +18,14 @@ import io.quorate.consensus.model.MemberKind;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PauseState;
 import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.Source;
+import io.quorate.consensus.model.SourceServer;
+import io.quorate.consensus.model.StandbyCluster;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.SyncReplication;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.Vacancy;
+import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -74,6 +78,20 @@ public final class TestCluster {
         Map<NodeId, Incarnation> incarnations = new TreeMap<>();
         Stream.of(standbys).forEach(node -> incarnations.put(node, StatusBuilder.INCARNATION));
         return SyncReplication.established(EPOCH, A, StatusBuilder.INCARNATION, incarnations, 1);
+    }
+
+    /** Turns the state into that of a standby cluster whose source is at the given position. */
+    public static ClusterState following(ClusterState state, WalPosition end) {
+        return state.change()
+                .lease(Optional.empty())
+                .sync(Optional.empty())
+                .standby(Optional.of(new StandbyCluster(
+                        StandbyCluster.Phase.FOLLOWING,
+                        new Source(List.of("db1:5432"), false, "", ""),
+                        state.lastEpoch(),
+                        Optional.of(new SourceServer("db1:5432", true, end, List.of())),
+                        Optional.empty())))
+                .build();
     }
 
     public TestCluster policy(ClusterSettings policy) {
