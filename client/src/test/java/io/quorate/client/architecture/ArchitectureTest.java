@@ -40,6 +40,7 @@ class ArchitectureTest {
             "io.quorate.client.backup",
             "io.quorate.client.retained",
             "io.quorate.client.slot",
+            "io.quorate.client.standby",
             "io.quorate.client.pool",
             "io.quorate.client.cli",
             "io.quorate.client.view");

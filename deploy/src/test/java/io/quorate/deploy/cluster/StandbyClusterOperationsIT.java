@@ -1,0 +1,104 @@
+package io.quorate.deploy.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs the everyday commands on a standby cluster. Needs root. */
+@Tag("slow")
+class StandbyClusterOperationsIT {
+    private static final String HEALTHY = "wait --for healthy --timeout 2min";
+
+    private final FreshHosts hosts = new FreshHosts(List.of("n1", "n2", "n3", "n4", "n5"));
+    private final HostedCluster source = new HostedCluster(hosts, "west", List.of("n1"));
+    private final HostedCluster standby = new HostedCluster(hosts, "east", List.of("n2", "n3", "n4"));
+
+    StandbyClusterOperationsIT() throws IOException {}
+
+    @BeforeAll
+    static void needs_networks() {
+        assumeTrue(NodeNetwork.obstacle().isEmpty());
+    }
+
+    @AfterEach
+    void removeHosts() throws IOException {
+        hosts.close();
+    }
+
+    @Test
+    void commands_work_without_a_primary_or_are_refused() throws IOException {
+        source.create("");
+        source.awaitPrimary();
+        Path repository = source.state("n1").resolveSibling("repository");
+        hosts.type("n1", "mkdir " + repository).checkedOutput();
+        String setup = "backup setup --repository=" + repository;
+        succeed(source, setup, "restart --pending --in-place --yes", "backup now");
+        standby.create("--source 'host=" + source.addresses() + " password=" + source.password("replication") + "'");
+        succeed(standby, HEALTHY, "status", "history", "lease", "explain", "explain why-not n2");
+
+        for (String command : List.of(
+                "switchover --yes",
+                "failover --to n2 --yes",
+                "restore --dry-run",
+                "upgrade-server --back --dry-run",
+                "detach --dry-run",
+                "backup now")) {
+            assertRefused(command, "clusterctl standby-cluster promote");
+        }
+        assertRefused(setup + " --stanza west --take-over", "may belong to the source");
+        succeed(standby, setup, "policy set lease.duration=10s", "settings set shared_buffers=24MB", "reload");
+        assertThat(standby.succeed("restart --pending --yes")).contains("n3 is streaming again");
+        succeed(standby, "reinit n3 --yes", "pause", "restart n2 --yes", "resume", "stop --yes", "start");
+        succeed(standby, "check primary sync lease backup role lag slots archive guard");
+        assertThat(standby.status().json().path("problems")).isEmpty();
+        changeMembers();
+
+        source.succeed("stop --yes");
+        standby.await("misses its source", status -> status.hasProblem("source_unavailable", ""));
+        assertRefused("reinit n1 --yes --last-copy", "may still be needed");
+        succeed(standby, "standby-cluster promote --source-is-off", "backup now");
+        assertThat(standby.succeed("policy show")).contains("policy 1 is active");
+        assertRefused(setup + " --stanza west", "--take-over");
+        succeed(standby, setup + " --stanza west --take-over --yes", "backup now");
+    }
+
+    private void changeMembers() {
+        succeed(
+                standby,
+                "member set n3 --priority 10",
+                "member set n3 --maintenance on",
+                "member set n3 --maintenance off");
+        hosts.stop(standby.host("n3"));
+        succeed(standby, "member replace n3", "member remove n3");
+        ProgramRun added = standby.run("-o json member add n4 --host " + hosts.address("n5"));
+        assertThat(added.exitCode()).as(added.output()).isZero();
+        hosts.type("n5", added.json().path("join").asText()).checkedOutput();
+        hosts.startService("n5");
+        succeed(standby, HEALTHY);
+        hosts.stop("n5");
+        hosts.stop(standby.host("n2"));
+        standby.await(
+                "has lost its quorum",
+                status -> status.json().path("coordinator").isNull());
+        succeed(standby, "recover-quorum --lost n2,n4 --confirm east", HEALTHY);
+    }
+
+    private void assertRefused(String command, String reason) {
+        ProgramRun run = standby.run(command);
+        assertThat(run.stderr()).as(command).contains(reason);
+        assertThat(run.exitCode()).as(command).isNotZero();
+    }
+
+    private static void succeed(HostedCluster cluster, String... commands) {
+        for (String command : commands) {
+            System.out.println("$ clusterctl " + command + "\n" + cluster.succeed(command));
+        }
+    }
+}
