@@ -200,7 +200,7 @@ prepare_image() {
 
 prepare_compose() { ensure docker-compose && prepare_image; }
 
-# Debian 12 has 2.45. The versions are those of deploy/docs/backup-repositories.md.
+# Debian 12 has 2.45. The versions are those of deploy/docs/backup/backup-repositories.md.
 pgbackrest_knows() {
     local needed
     case $1 in

@@ -60,7 +60,7 @@ class PackageScriptsTest {
         assertThat(configured.exitCode()).isZero();
         assertThat(configured.output().lines())
                 .satisfiesExactly(
-                        line -> assertThat(line).contains("/" + UNIT + " overrides the file", "upgrade.md"),
+                        line -> assertThat(line).contains("/" + UNIT + " overrides the file", "operate/upgrade.md"),
                         line -> assertThat(line).contains("/usr/local/bin/clusterctl overrides the file"));
     }
 

@@ -19,13 +19,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs the commands under "Run a node" in {@code deploy/docs/containers.md}, with its own names for the objects that it
+ * Runs the commands under "Run a node" in {@code deploy/docs/install/containers.md}, with its own names for the objects that it
  * creates. {@code /tmp} is read-only, because neither the agents nor PostgreSQL need it.
  */
 @Tag("chaos-smoke")
 @Tag("slow")
 class ContainersPageIT {
-    private static final Path PAGE = Path.of("../deploy/docs/containers.md");
+    private static final Path PAGE = Path.of("../deploy/docs/install/containers.md");
     private static final Pattern BLOCK = Pattern.compile("```\\n(.*?)```", Pattern.DOTALL);
     private static final Pattern PRIMARY = Pattern.compile("^(\\S+) +primary +running ", Pattern.MULTILINE);
     private static final String PREFIX = "page" + ProcessHandle.current().pid();

@@ -22,7 +22,7 @@ class BundledNettyTest {
         }
         String thirdparty = String.valueOf(jar.getFileName()).replaceAll("^ratis-thirdparty-misc-|\\.jar$", "");
 
-        assertThat(Path.of("../deploy/docs/security.md"))
+        assertThat(Path.of("../deploy/docs/secure/security.md"))
                 .content()
                 .contains("`ratis-thirdparty-misc` " + thirdparty + " contains Netty "
                         + versions.getProperty("netty-codec-http2.version") + ".");

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests IPv6-only hosts and the procedures of deploy/docs/addresses.md. Needs root for the hosts' networks. */
+/** Tests IPv6-only hosts and the procedures of deploy/docs/operate/addresses.md. Needs root for the hosts' networks. */
 @Tag("slow")
 @Timeout(900)
 class AddressesIT {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /**
- * Runs real drivers on every route while the cluster suffers faults. The outages are measured for connect.md and saved in
+ * Runs real drivers on every route while the cluster suffers faults. The outages are measured for connect/connect.md and saved in
  * target/applications.md, but have no limit other than that for a hang.
  */
 @Tag("slow")

@@ -33,7 +33,8 @@ final class DebeziumConsumer implements AutoCloseable {
      * @param folder the directory for the offsets
      */
     DebeziumConsumer(int port, Path folder) throws IOException {
-        String text = String.join("\n", new ManualPage("logical-replication.md", "properties").take("Set up Debezium"))
+        String text = String.join(
+                        "\n", new ManualPage("connect/logical-replication.md", "properties").take("Set up Debezium"))
                 .replace("/var/lib/debezium", folder.toString())
                 .replace("database.port=5000", "database.port=" + port);
         Properties properties = new Properties();

@@ -139,7 +139,7 @@ class HttpIT {
         }
     }
 
-    /** Uses the lines from https.md, and the node's own certificate. */
+    /** Uses the lines from secure/certificates.md, and the node's own certificate. */
     @Test
     void a_node_runs_while_its_port_is_busy_and_then_serves_haproxy_and_prometheus_over_https() throws IOException {
         try (LocalCluster cluster = LocalCluster.up(1, Map.of("QUORATE_HTTP_TLS", "true"))) {

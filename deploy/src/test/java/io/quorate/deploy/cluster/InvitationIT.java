@@ -62,7 +62,7 @@ class InvitationIT {
         }
     }
 
-    /** Creates the cluster again as in deploy/docs/remove.md, with data that was repaired in single-user mode. */
+    /** Creates the cluster again as in deploy/docs/install/remove.md, with data that was repaired in single-user mode. */
     @Test
     @Tag("slow")
     void a_cluster_is_bootstrapped_again_on_data_that_was_changed_while_detached() throws IOException {

@@ -27,7 +27,7 @@ class ManualPagesIT {
         // The cluster is created in advance, so that it has free ports and its own directory.
         try (LocalCluster cluster = LocalCluster.create(ClusterShape.ofData(3))) {
             StringBuilder output = new StringBuilder();
-            for (String line : new ManualPage("quick-start.md").takeRest()) {
+            for (String line : new ManualPage("start/quick-start.md").takeRest()) {
                 output.append(cluster.succeed("/bin/bash", "-c", "cd '" + LocalCluster.SCRIPTS + "/../..' && " + line)
                         .stdout());
             }
@@ -41,7 +41,7 @@ class ManualPagesIT {
     void settings_and_switchover() throws IOException {
         try (FreshHosts hosts = freshHosts("n1", "n2", "n3")) {
             Operator operator = new Operator(hosts);
-            ManualPage settings = new ManualPage("settings.md");
+            ManualPage settings = new ManualPage("operate/settings.md");
             operator.run(settings.take("Change a parameter"));
             operator.run(settings.take("Change a parameter that needs a restart"));
             assertThat(operator.sql("SHOW work_mem")).isEqualTo("64MB");
@@ -50,7 +50,7 @@ class ManualPagesIT {
             assertThat(operator.sql("SHOW max_connections")).isEqualTo("100");
 
             operator.makePrimary("n1");
-            ManualPage switchover = new ManualPage("switchover.md");
+            ManualPage switchover = new ManualPage("operate/switchover.md");
             assertThat(operator.run(switchover.take("Perform a switchover"))).contains("n2 is primary");
             operator.run(switchover.take("Automatic failover"));
 
@@ -66,7 +66,7 @@ class ManualPagesIT {
     void members() throws IOException {
         try (FreshHosts hosts = freshHosts("n1", "n2", "n3", "n4", "n5")) {
             Operator operator = new Operator(hosts);
-            ManualPage page = new ManualPage("members.md");
+            ManualPage page = new ManualPage("operate/members.md");
             operator.run(page.take("Add, remove and replace nodes"));
             operator.run(page.take("Add a node"), "n4");
             hosts.await("four nodes are healthy", TIMEOUT, now -> now.isHealthy(3));
@@ -93,13 +93,13 @@ class ManualPagesIT {
         Path repository = ServerAccount.newDirectory(Path.of(System.getProperty("java.io.tmpdir", "/tmp")));
         try (FreshHosts hosts = freshHosts("n1", "n2", "n3")) {
             Operator operator = new Operator(hosts);
-            operator.run(replace(new ManualPage("backup.md").takeRest(), "/srv/backup", repository.toString()));
+            operator.run(replace(new ManualPage("backup/backup.md").takeRest(), "/srv/backup", repository.toString()));
             operator.makePrimary("n1");
             operator.sql("CREATE TABLE orders AS SELECT 42 AS id");
             String target = operator.sql("SELECT clock_timestamp()");
             operator.sql("DROP TABLE orders");
 
-            operator.run(replace(new ManualPage("restore.md").takeRest(), "2026-12-23 07:33:11+00", target));
+            operator.run(replace(new ManualPage("backup/restore.md").takeRest(), "2026-12-23 07:33:11+00", target));
 
             assertThat(operator.sql("SELECT id FROM orders")).isEqualTo("42");
         } finally {

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs the commands of {@code migrating.md} on Debian 13 hosts, from a three-node Patroni cluster with tags to Quorate
+ * Runs the commands of {@code install/migrating.md} on Debian 13 hosts, from a three-node Patroni cluster with tags to Quorate
  * and back.
  */
 @Tag("slow")
@@ -55,7 +55,7 @@ class PatroniSystemdIT {
 
     @Test
     void a_patroni_cluster_migrates_with_its_tags_and_rolls_back() throws IOException {
-        ManualPage page = new ManualPage("migrating.md");
+        ManualPage page = new ManualPage("install/migrating.md");
         try (SystemdHosts hosts = SystemdHosts.start("patroni", "python3-etcd", "etcd-server", "curl")) {
             startPatroni(hosts);
             sql(hosts, "db1", "CREATE TABLE orders AS SELECT generate_series(1, 1000) AS id");

@@ -7,14 +7,14 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs the commands of pgbouncer.md and virtual-ip.md on Debian 13 hosts. db1 is a cluster, and db2 the application's host. */
+/** Runs the commands of connect/pgbouncer.md and connect/virtual-ip.md on Debian 13 hosts. db1 is a cluster, and db2 the application's host. */
 @Tag("slow")
 class RoutesSystemdIT {
     @Test
     void pgbouncer_haproxy_and_the_virtual_ip_lead_to_the_primary_also_after_a_reboot() throws IOException {
-        List<String> pool = new ManualPage("pgbouncer.md").take("Set up PgBouncer");
-        List<String> proxy = new ManualPage("haproxy.md").take("Configure HAProxy");
-        List<String> address = new ManualPage("virtual-ip.md").take("Set up keepalived");
+        List<String> pool = new ManualPage("connect/pgbouncer.md").take("Set up PgBouncer");
+        List<String> proxy = new ManualPage("connect/haproxy.md").take("Configure HAProxy");
+        List<String> address = new ManualPage("connect/virtual-ip.md").take("Set up keepalived");
         try (SystemdHosts hosts = SystemdHosts.start()) {
             hosts.control("shutdown", "db3");
             hosts.succeed(

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks what a node exposes to unauthenticated clients: only health checks, metrics and the related documents, where
- * these are enabled. {@code docs/security.md} has the table for users.
+ * these are enabled. {@code docs/secure/security.md} has the table for users.
  */
 @ExtendWith(SharedCluster.class)
 class StrangerIT {

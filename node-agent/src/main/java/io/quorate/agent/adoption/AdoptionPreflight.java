@@ -192,7 +192,7 @@ public final class AdoptionPreflight {
             draft.refuseRunningServer(
                     "a server is running in " + context.files().data()
                             + ". This is expected: leave it running while you prepare the other nodes, and until"
-                            + " 'clusterctl wait --for ready-to-adopt' succeeds (or follow migrating.md if an HA tool manages it)");
+                            + " 'clusterctl wait --for ready-to-adopt' succeeds (or follow install/migrating.md if an HA tool manages it)");
         }
         String version = context.programs().version(deadline);
         Optional<Integer> major =

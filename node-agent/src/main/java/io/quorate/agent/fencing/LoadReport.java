@@ -20,6 +20,6 @@ public record LoadReport(Optional<ProtectionMethod> method, int processes, Durat
                 ? Optional.empty()
                 : Optional.of("the agent is not protected from PostgreSQL's CPU load"
                         + ": an overloaded server can lose its lease, and fencing it can take " + seconds
-                        + " s (see overload.md in the manual)");
+                        + " s (see repair/overload.md in the manual)");
     }
 }

@@ -96,9 +96,9 @@ class ConfigurationReferenceTest {
         } else if (path.startsWith(PEER)) {
             return "by removing and adding the member";
         } else if (path.startsWith("source.")) {
-return "`clusterctl standby-cluster demote`; the file counts only when the cluster is created";
-} else if (CLUSTER_SETTINGS.contains(setting)) {
-            return "[`clusterctl policy set`](../policy.md); the file counts only when the cluster is created";
+            return "`clusterctl standby-cluster demote`; the file counts only when the cluster is created";
+        } else if (CLUSTER_SETTINGS.contains(setting)) {
+            return "[`clusterctl policy set`](../plan/durability.md); the file counts only when the cluster is created";
         }
         return IDENTITY.contains(setting) ? "**not possible after the node's first start**" : "restart the agent";
     }

@@ -36,7 +36,7 @@ final class ArchiveCommand {
     private static final Pattern REFUSING_COPY = Pattern.compile("(?:test|\\[) +! +-[ef] +" + PATH
             + "(?: +])? *&& *(?:cp|gzip) [^;&|]*%p[^;&|]*(?:&& *(?:mv|sync|chmod) [^;&|]*)*");
 
-    /** The command from deploy/docs/wal-archiving.md, which ends with cmp. The first group is the destination. */
+    /** The command from deploy/docs/backup/backup-repositories.md, which ends with cmp. The first group is the destination. */
     private static final Pattern COMPARING_COPY =
             Pattern.compile("test -f " + PATH + " \\|\\| \\{[^}]*}; cmp %p \\1(?: && sync [^;&|]*)?");
 

@@ -351,7 +351,7 @@ public final class DataDirectoryOwnership {
             origin =
                     "has no Quorate fence: it was detached by an earlier Quorate version, or was placed there manually";
             hint =
-                    "to continue with this data on all nodes, use 'clusterctl restore --directory' (see restore-without-primary.md in the manual); otherwise ";
+                    "to continue with this data on all nodes, use 'clusterctl restore --directory' (see backup/disaster-recovery.md in the manual); otherwise ";
         } else if (mayAdopt && (hasClusterData || isFollowing)) {
             origin = "has not been adopted yet";
             hint = isFollowing && !isStandby()

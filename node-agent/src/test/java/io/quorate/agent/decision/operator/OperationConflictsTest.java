@@ -42,7 +42,8 @@ final class OperationConflictsTest {
 
     @Test
     void the_manual_shows_the_table() throws IOException {
-        assertThat(Files.readString(Path.of("../deploy/docs/operations.md"))).contains(OperationConflicts.TABLE);
+        assertThat(Files.readString(Path.of("../deploy/docs/operate/operations.md")))
+                .contains(OperationConflicts.TABLE);
     }
 
     @Test

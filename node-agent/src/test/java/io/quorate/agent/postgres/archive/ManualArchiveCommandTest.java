@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the {@code archive_command} that deploy/docs/wal-archiving.md recommends. */
+/** Runs the {@code archive_command} that deploy/docs/backup/backup-repositories.md recommends. */
 class ManualArchiveCommandTest {
     private static final String NAME = "000000020000000000000004";
 
@@ -17,7 +17,7 @@ class ManualArchiveCommandTest {
     void accepts_an_identical_file_again_but_not_a_different_one(@TempDir Path directory) throws Exception {
         Path archive = directory.resolve("archive");
         Path segment = directory.resolve("segment");
-        String command = Files.readAllLines(Path.of("../deploy/docs/wal-archiving.md")).stream()
+        String command = Files.readAllLines(Path.of("../deploy/docs/backup/backup-repositories.md")).stream()
                 .filter(line -> line.contains("/srv/archive/%f"))
                 .findFirst()
                 .orElseThrow()
