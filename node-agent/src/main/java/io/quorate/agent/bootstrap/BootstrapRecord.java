@@ -1,5 +1,6 @@
 package io.quorate.agent.bootstrap;
 
+import io.quorate.agent.config.AgentConfig;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.security.SecureRandom;
@@ -98,5 +99,12 @@ record BootstrapRecord(
      */
     BootstrapRecord withRecovery(int number) {
         return new BootstrapRecord(cluster, node, token, voterTokens, number, Member.FIRST_INCARNATION);
+    }
+
+    void requireOwner(AgentConfig config) throws JoinRefusal {
+        if (!node.equals(config.node()) || !cluster.equals(config.cluster())) {
+            throw new JoinRefusal("the state directory belongs to node " + node + " of cluster " + cluster + ", not to "
+                    + config.node() + " of cluster " + config.cluster());
+        }
     }
 }

@@ -64,4 +64,9 @@ public final class FirstStart {
             throw new JoinRefusal("could not write the bootstrap request to the state directory: " + e.getMessage());
         }
     }
+
+    /** Returns true if a bootstrap request is recorded and has not expired. */
+    public boolean isPrepared() throws IOException {
+        return files.readToken().filter(BootstrapRecord::isBootstrapRequested).isPresent();
+    }
 }

@@ -86,12 +86,10 @@ public final class JoinPreparation {
         Optional<BootstrapRecord> marker = files.readMarker();
         if (marker.isEmpty()) {
             check();
-        } else if (!marker.get().node().equals(config.node())
-                || !marker.get().cluster().equals(config.cluster())) {
-            throw new JoinRefusal(
-                    "the state directory belongs to node " + marker.get().node() + " of cluster "
-                            + marker.get().cluster() + ", not to " + config.node() + " of cluster " + config.cluster());
-        } else if (!member.supersedes(marker.get().raftIncarnation()) && !isLeftBehind()) {
+            return member;
+        }
+        marker.get().requireOwner(config);
+        if (!member.supersedes(marker.get().raftIncarnation()) && !isLeftBehind()) {
             throw new JoinRefusal(
                     config.node() + " has already been started at its new addresses: start its agent again");
         }
@@ -130,7 +128,7 @@ public final class JoinPreparation {
      * Returns true if the quorum was recovered without this node. As at startup, this no longer applies once the node
      * belongs to a later Raft group.
      */
-    private boolean isLeftBehind() throws IOException {
+    boolean isLeftBehind() throws IOException {
         int present = files.readMarker().map(BootstrapRecord::recovery).orElse(0);
         int ordered = recovery.readOrder().map(RecoveryOrder::number).orElse(0);
         return recovery.readLeftBehindBy() > Math.max(present, ordered);

@@ -1,7 +1,9 @@
 package io.quorate.agent.cli;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.agent.bootstrap.FirstStart;
 import io.quorate.agent.bootstrap.JoinRefusal;
+import io.quorate.agent.bootstrap.SetupState;
 import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
@@ -24,6 +26,7 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.util.ArrayList;
@@ -62,6 +65,9 @@ final class InitCommand implements Callable<Integer> {
 
     @Mixin
     private ConfigOption config = new ConfigOption();
+
+    @Mixin
+    private ScriptOptions script = new ScriptOptions();
 
     @Mixin
     private PathOptions paths = new PathOptions();
@@ -187,6 +193,13 @@ final class InitCommand implements Callable<Integer> {
         }
         NodeFile wanted = new NodeFile(cluster, named.get(0).id(), named, Map.of(), paths.at(file, named.get(0)), own);
         NodeFilePlan plan = NodeFilePlan.of(file, wanted, context.environment());
+        if (script.isRepeatable()
+                && !plan.isNew()
+                && SetupState.of(plan.config(), MemberIncarnation.INITIAL) == SetupState.INITIALIZED) {
+            // The nodes are not compared, because members may have been added or removed since.
+            script.printUnchanged(plan.config(), SetupState.INITIALIZED);
+            return AgentExit.OK;
+        }
         boolean hasPorts = Stream.of("--raft-port", "--api-port", "--postgres-port")
                 .anyMatch(spec.commandLine().getParseResult()::hasMatchedOption);
         List<Member> members =
@@ -249,7 +262,7 @@ final class InitCommand implements Callable<Integer> {
         try {
             Map<String, String> settings =
                     context.dataDirectories().slotsByConsumer(node).asSettings();
-            settings.forEach((path, slots) -> spec.commandLine().getOut().println("set " + path + " to " + slots));
+            settings.forEach((path, slots) -> script.messages().println("set " + path + " to " + slots));
             return settings;
         } catch (IOException e) {
             spec.commandLine()
@@ -262,7 +275,7 @@ final class InitCommand implements Callable<Integer> {
 
     private void initialize(NodeFilePlan plan, List<Member> members)
             throws IOException, NewSecrets.RefusedException, IdentityException, JoinRefusal {
-        PrintWriter out = spec.commandLine().getOut();
+        PrintWriter out = script.messages();
         AgentConfig node = plan.config();
         Path directory = node.directories().secrets();
         NewSecrets secrets = NewSecrets.in(directory, "--secrets");
@@ -276,14 +289,29 @@ final class InitCommand implements Callable<Integer> {
         for (Member member : members) {
             joinTokens.add(authority.createJoinToken(cluster, member.id(), MemberIncarnation.INITIAL, now));
         }
+        boolean isChanged = plan.isNew() || !new FirstStart(node).isPrepared();
         new FirstStart(node).prepare(joinTokens.get(0).lastDay());
         out.println(plan.write());
-        out.println();
-        printJoinCommands(members, joinTokens);
+        if (script.isJson()) {
+            ObjectNode result = ScriptOptions.result(node, isChanged, SetupState.PREPARED);
+            ObjectNode tokens = result.putObject("join")
+                    .put("address", members.get(0).apiAddress())
+                    .put(
+                            "expires",
+                            Instant.EPOCH
+                                    .plus(Duration.ofDays(joinTokens.get(0).lastDay() + 1))
+                                    .toString())
+                    .putObject("tokens");
+            joinTokens.stream().skip(1).forEach(token -> tokens.put(token.node().name(), token.text()));
+            script.print(result);
+        } else {
+            out.println();
+            printJoinCommands(members, joinTokens);
+        }
     }
 
     private void printJoinCommands(List<Member> members, List<JoinToken> joinTokens) {
-        PrintWriter out = spec.commandLine().getOut();
+        PrintWriter out = script.messages();
         Member self = members.get(0);
         if (members.size() == 1) {
             out.println("Start the agent on " + self.id() + ".");

@@ -3,6 +3,7 @@ package io.quorate.agent.cli;
 import io.quorate.agent.bootstrap.JoinClient;
 import io.quorate.agent.bootstrap.JoinPreparation;
 import io.quorate.agent.bootstrap.JoinRefusal;
+import io.quorate.agent.bootstrap.SetupState;
 import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
@@ -10,6 +11,7 @@ import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.pki.IdentityException;
 import io.quorate.agent.pki.JoinToken;
 import io.quorate.agent.pki.JoinTokenException;
+import io.quorate.agent.pki.MemberIncarnation;
 import io.quorate.agent.transport.LocalTransport;
 import io.quorate.common.CloneOptions;
 import io.quorate.consensus.model.Member;
@@ -45,6 +47,9 @@ final class JoinCommand implements Callable<Integer> {
 
     @Mixin
     private ConfigOption config = new ConfigOption();
+
+    @Mixin
+    private ScriptOptions script = new ScriptOptions();
 
     @Mixin
     private PathOptions paths = new PathOptions();
@@ -121,6 +126,9 @@ final class JoinCommand implements Callable<Integer> {
     public Integer call() {
         PrintWriter err = spec.commandLine().getErr();
         FirstClone clone = firstClone();
+        if (isMoved && script.isRepeatable()) {
+            throw new ParameterException(spec.commandLine(), "--moved cannot be combined with --if-needed");
+        }
         try {
             Optional<Integer> exitCodeAsOwner = RunAsOwner.runSetup(
                     config.path(context.environment()),
@@ -172,7 +180,7 @@ final class JoinCommand implements Callable<Integer> {
                             http,
                             adopts,
                             file,
-                            spec.commandLine().getOut(),
+                            script,
                             spec.commandLine().getErr())
                     .run(address, read, clone);
         } catch (JoinTokenException e) {
@@ -221,8 +229,18 @@ final class JoinCommand implements Callable<Integer> {
         AgentConfig agent = loaded.get();
         if (isMoved) {
             CommandLine command = spec.commandLine();
-            return new MovedJoin(context, config.path(context.environment()), command.getOut(), command.getErr())
+            AgentExit exit = new MovedJoin(
+                            context, config.path(context.environment()), script.messages(), command.getErr())
                     .run(agent, members, clone);
+            if (exit == AgentExit.OK) {
+                script.printJoined(agent);
+            }
+            return exit;
+        }
+        SetupState state = script.isRepeatable() ? SetupState.of(agent, MemberIncarnation.INITIAL) : SetupState.MISSING;
+        if (state != SetupState.MISSING) {
+            script.printUnchanged(agent, state);
+            return AgentExit.OK;
         }
         JoinPreparation joining = new JoinPreparation(agent);
         joining.check();
@@ -231,9 +249,8 @@ final class JoinCommand implements Callable<Integer> {
                 new JoinClient(agent.cluster(), agent.node().name(), members, transport.connections()).request(),
                 members);
         clone.store(agent);
-        spec.commandLine()
-                .getOut()
-                .println(member.id() + " is ready to join cluster " + agent.cluster() + ": start its agent");
+        script.messages().println(member.id() + " is ready to join cluster " + agent.cluster() + ": start its agent");
+        script.printJoined(agent);
         return AgentExit.OK;
     }
 

@@ -3,10 +3,12 @@ package io.quorate.agent.cli;
 import io.quorate.agent.bootstrap.JoinClient;
 import io.quorate.agent.bootstrap.JoinOffer;
 import io.quorate.agent.bootstrap.JoinRefusal;
+import io.quorate.agent.bootstrap.SetupState;
 import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.ConfigException;
+import io.quorate.agent.config.ConfigFile;
 import io.quorate.agent.config.JoiningHost;
 import io.quorate.agent.config.NodeFile;
 import io.quorate.agent.config.SecretFiles;
@@ -16,11 +18,13 @@ import io.quorate.agent.pki.IdentityException;
 import io.quorate.agent.pki.JoinToken;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -34,6 +38,7 @@ final class TokenJoin {
     private final HttpOptions http;
     private final Map<String, String> settings;
     private final Path file;
+    private final ScriptOptions script;
     private final PrintWriter out;
     private final PrintWriter err;
 
@@ -48,7 +53,7 @@ final class TokenJoin {
             HttpOptions http,
             boolean adopts,
             Path file,
-            PrintWriter out,
+            ScriptOptions script,
             PrintWriter err) {
         this.context = context;
         this.paths = paths;
@@ -58,14 +63,25 @@ final class TokenJoin {
             settings.put("postgres.adopt", "true");
         }
         this.file = file;
-        this.out = out;
+        this.script = script;
+        this.out = script.messages();
         this.err = err;
     }
 
     AgentExit run(Address member, JoinToken joinToken, FirstClone clone)
             throws JoinRefusal, IdentityException, IOException, InterruptedException {
-        JoinOffer offer = JoinClient.request(joinToken, member);
         try {
+            if (script.isRepeatable() && Files.exists(file)) {
+                AgentConfig existing = ConfigFile.readForNewNode(file, Optional.empty(), context.environment())
+                        .config();
+                SetupState state = SetupState.of(existing, joinToken.incarnation());
+                if (state != SetupState.MISSING) {
+                    requireSameNode(existing, joinToken);
+                    script.printUnchanged(existing, state);
+                    return AgentExit.OK;
+                }
+            }
+            JoinOffer offer = JoinClient.request(joinToken, member);
             NodeFile.Locations locations = paths.at(file, offer.self());
             SharedSettings shared = SharedSettings.select(
                     offer.settings(), new JoiningHost(offer.self(), offer.source(), offer.members(), locations.host()));
@@ -100,6 +116,7 @@ final class TokenJoin {
             out.println(plan.write());
             report(offer, shared, plan);
             out.println(node.node() + " is ready to join cluster " + node.cluster() + ": start its agent");
+            script.printJoined(node);
             return AgentExit.OK;
         } catch (ConfigException e) {
             e.problems().forEach(err::println);
@@ -107,6 +124,22 @@ final class TokenJoin {
         } catch (NewSecrets.RefusedException e) {
             err.println("cannot join: " + e.getMessage());
             return AgentExit.PRECONDITION;
+        }
+    }
+
+    /** Compares the token with the local files, because the cluster refuses a token that has been used. */
+    private static void requireSameNode(AgentConfig existing, JoinToken token)
+            throws IdentityException, NewSecrets.RefusedException {
+        String conflict = "this machine is node " + existing.node() + " of cluster " + existing.cluster()
+                + ", but the join token is for ";
+        if (!existing.node().equals(token.node())) {
+            throw new NewSecrets.RefusedException(conflict + "node " + token.node() + ". Nothing was changed");
+        }
+        Path secrets = existing.directories().secrets();
+        if (!CertificateAuthority.existsIn(secrets)
+                || !CertificateAuthority.read(secrets).isNamedBy(token)) {
+            throw new NewSecrets.RefusedException(
+                    conflict + "a cluster with another certificate authority. Nothing was changed");
         }
     }
 

@@ -164,4 +164,11 @@ public record CertificateAuthority(List<X509Certificate> trusted, Optional<Signe
     public X509ExtendedTrustManager nodesOf(String cluster) {
         return new NodeTrustManager(new TrustVerifier(cluster, this));
     }
+
+    /** Returns true if the token names one of the trusted CA certificates. This does not authenticate the token. */
+    public boolean isNamedBy(JoinToken token) {
+        return trusted.stream()
+                .anyMatch(certificate ->
+                        JoinTokenSigner.caHash(certificate.getPublicKey()).equals(token.caHash()));
+    }
 }

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
@@ -34,6 +37,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -373,6 +377,83 @@ class InitAndJoinTest {
             channel.shutdownNow();
         }
         assertThat(first.isDone()).isFalse();
+    }
+
+    @Test
+    void a_script_repeats_init_and_join_only_for_the_same_node_and_cluster() throws Exception {
+        Run initialized = initIfNeeded("db1", "demo");
+        JsonNode join = json(initialized, true, false).get("join");
+        String token = join.at("/tokens/n2").asText();
+        assertThat(join.get("tokens")).hasSize(1);
+        assertThat(join.get("address").asText()).isEqualTo("127.0.0.1:" + api);
+        assertThat(Instant.parse(join.get("expires").asText()))
+                .isAfter(Instant.now().plus(Duration.ofHours(23)));
+        assertThat(initialized.err()).contains("created ").doesNotContain(token);
+        Future<BootstrapResult> first = start("db1");
+        awaitListening();
+        assertThat(json(initIfNeeded("db1", "demo"), false, false).get("join")).isEqualTo(join);
+        assertThat(json(joinIfNeeded(token), true, false).get("node").asText()).isEqualTo("n2");
+        json(joinIfNeeded(token), false, false);
+        proceeds(start("db2"));
+        proceeds(first);
+
+        assertThat(json(initIfNeeded("db1", "demo"), false, true).has("join")).isFalse();
+        json(joinIfNeeded(token), false, true);
+
+        String foreign = json(initIfNeeded("db3", "demo"), true, false)
+                .at("/join/tokens/n2")
+                .asText();
+        refused(joinIfNeeded(foreign), "a cluster with another certificate authority");
+        refused(joinIfNeeded(token.replaceFirst("n2", "n3")), "the join token is for node n3");
+        refused(initIfNeeded("db1", "other"), "already exists for node n1 of cluster demo");
+        refused(initIfNeeded("db2", "demo"), "already exists for node n2 of cluster demo");
+        // A node that was replaced, or that has lost its Raft log, is not set up.
+        refused(joinIfNeeded(token.replaceFirst("n2[.][0-9]+", "$0-2")), "cannot join");
+        Files.move(root.resolve("db1/raft"), root.resolve("lost"));
+        refused(initIfNeeded("db1", "demo"), "cannot create another cluster");
+    }
+
+    @Test
+    void refuses_invalid_options_for_scripts() {
+        refused(
+                run("db1", "init", "demo", "n1=127.0.0.1", "-o", "xml"),
+                "invalid value \"xml\" for --output: expected text or json");
+        refused(run("db1", "join", "--moved", "--if-needed"), "--moved cannot be combined with --if-needed");
+    }
+
+    private Run initIfNeeded(String machine, String cluster) {
+        return run(
+                machine,
+                "init",
+                cluster,
+                "n1=127.0.0.1",
+                "n2=127.0.0.2",
+                "--api-port=" + api,
+                "--raft-port=" + raft,
+                "--witness=n2",
+                "--if-needed",
+                "--output=json");
+    }
+
+    private Run joinIfNeeded(String token) {
+        return run("db2", "join", "127.0.0.1:" + api, token, "--if-needed", "-o", "json");
+    }
+
+    private static JsonNode json(Run run, boolean isChanged, boolean isInitialized) throws IOException {
+        assertThat(run.exit()).as(run.all()).isZero();
+        JsonNode result = new ObjectMapper()
+                .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+                .readTree(run.out());
+        assertThat(result.get("cluster").asText()).isEqualTo("demo");
+        assertThat(result.get("changed").booleanValue()).isEqualTo(isChanged);
+        assertThat(result.get("initialized").booleanValue()).isEqualTo(isInitialized);
+        return result;
+    }
+
+    private static void refused(Run run, String reason) {
+        assertThat(run.exit()).as(run.all()).isNotZero();
+        assertThat(run.out()).isEmpty();
+        assertThat(run.err()).contains(reason);
     }
 
     private void awaitListening() {
