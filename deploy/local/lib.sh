@@ -238,6 +238,7 @@ ensure() {
                 ;;
             iproute2) have ip || missing+=(iproute2) packages+=(iproute2) ;;
             e2fsprogs) have mkfs.ext4 || missing+=(e2fsprogs) packages+=(e2fsprogs) ;;
+            repmgr) have repmgr || missing+=(repmgr) packages+=(repmgr) ;;
             vde-switch) have vde_switch || missing+=(vde-switch) packages+=(vde-switch) ;;
             vde-wirefilter) have wirefilter || missing+=(vde-wirefilter) packages+=(vde-wirefilter) ;;
             xfsprogs) have xfs_io || missing+=(xfsprogs) packages+=(xfsprogs) ;;
@@ -247,7 +248,7 @@ ensure() {
             chromium) { have chromium && have chromedriver; } || missing+=(chromium) packages+=(chromium chromium-driver) ;;
             libfaketime) compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1' >/dev/null || missing+=(libfaketime) packages+=(libfaketime) ;;
             docker) { have docker && have dockerd; } || missing+=(docker) packages+=("docker.io (or another Docker engine)") ;;
-            *) die "invalid value \"$tool\" for ensure: expected one of jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, systemd-container, docker, docker-compose, haproxy, keepalived, pgbouncer, prometheus, chromium, curl, pgbackrest, libfaketime, patchelf, shellcheck, tini, vde-switch, vde-wirefilter" ;;
+            *) die "invalid value \"$tool\" for ensure: expected one of jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, systemd-container, docker, docker-compose, haproxy, keepalived, pgbouncer, prometheus, chromium, curl, pgbackrest, libfaketime, patchelf, repmgr, shellcheck, tini, vde-switch, vde-wirefilter" ;;
         esac
     done
     if ((${#missing[@]} == 0)); then
@@ -260,7 +261,7 @@ ensure() {
     fi
     for tool in "${missing[@]}"; do
         case $tool in
-            maven | iproute2 | e2fsprogs | xfsprogs | debootstrap | systemd-container | curl | docker-compose | libfaketime | pgbackrest | patchelf | shellcheck | tini | vde-*) apt_install "$tool" ;;
+            maven | iproute2 | e2fsprogs | xfsprogs | debootstrap | systemd-container | curl | docker-compose | libfaketime | pgbackrest | patchelf | shellcheck | tini | repmgr | vde-*) apt_install "$tool" ;;
             *) "install_$tool" ;;
         esac
     done

@@ -77,6 +77,7 @@ parts_by_subject() {
     slow_part maintenance InPlaceRestartIT,RollingRestartIT,SettingsIT,MaintenanceIT,PauseIT,ScheduleIT,StopNodeIT
     slow_part "disks and load" FullDiskIT,SlowDiskIT,RefusingPrimaryIT,LargeSwitchoverIT,LargeCatalogIT
     slow_part adoption AdoptionIT,AdoptionCheckIT,AdoptedSettingsIT,ReleaseIT,HurriedOwnerIT,StandaloneServerIT
+    needs_root=yes prepare='ensure curl repmgr' slow_part migrations MigrationIT
     slow_part security AccessIT,CertificateAuthorityIT,TlsChangeoverIT,EncryptionIT,LocalConnectionsIT
     prepare='ensure haproxy prometheus' slow_part routing HttpIT,PgBouncerIT,PgBouncerSetupIT,ConnectionStringsIT,HookIT
     needs_root=yes prepare='ensure keepalived' test_part "applications with the drivers of Debian 13" deploy ApplicationsIT

@@ -99,7 +99,16 @@ final class DemoteCommand implements Callable<Integer> {
                             : runner.finish(
                                     reply,
                                     DemoteCommand::obstacle,
-                                    status -> status.getCluster() + " is a standby cluster");
+                                    status -> status.getCluster() + " is a standby cluster"
+                                            + (hasSourceCaughtUp(status.getStandby())
+                                                            && !status.getStandby()
+                                                                    .getUpstream()
+                                                                    .getPrimary()
+                                                    ? ", and "
+                                                            + status.getStandby()
+                                                                    .getUpstream()
+                                                                    .getAddress() + " has all its WAL"
+                                                    : ""));
                 });
     }
 
@@ -119,8 +128,25 @@ final class DemoteCommand implements Callable<Integer> {
                 .map(member -> member.getStatus().getUpstream())
                 .anyMatch(upstream ->
                         !upstream.isEmpty() && !DataNodes.names(status).contains(upstream));
-        return isVisible || status.getStandby().getUpstream().getPrimary()
+        if (status.getStandby().getUpstream().getPrimary()) {
+            return Optional.empty();
+        }
+        if (status.getStandby().hasDemotedAt() && !hasSourceCaughtUp(status.getStandby())) {
+            return Optional.of("the primary has stopped, but the source has not received its last WAL yet");
+        }
+        return isVisible
                 ? Optional.empty()
                 : Optional.of("the primary has stopped, but no node follows the source yet");
+    }
+
+    /** Returns true if a source host has the shutdown checkpoint. Other cluster managers promote without checking that. */
+    private static boolean hasSourceCaughtUp(StandbyCluster standby) {
+        return standby.hasDemotedAt()
+                && standby.getUpstream().getPosition().getTimeline()
+                        >= standby.getDemotedAt().getTimeline()
+                && Long.compareUnsigned(
+                                standby.getUpstream().getPosition().getLsn(),
+                                standby.getDemotedAt().getLsn())
+                        > 0;
     }
 }

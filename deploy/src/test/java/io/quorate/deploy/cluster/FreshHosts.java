@@ -51,6 +51,10 @@ final class FreshHosts implements AutoCloseable {
         Leftovers.add(onExit);
     }
 
+    NodeNetwork network() {
+        return network;
+    }
+
     String address(String host) {
         return network.address(host);
     }
@@ -93,10 +97,10 @@ final class FreshHosts implements AutoCloseable {
     }
 
     boolean isStopped(String host) {
-return network.pids(host).isEmpty();
-}
+        return network.pids(host).isEmpty();
+    }
 
-/** Returns all command lines recorded so far. */
+    /** Returns all command lines recorded so far. */
     List<String> typed() {
         return List.copyOf(typed);
     }
@@ -105,7 +109,12 @@ return network.pids(host).isEmpty();
      * Starts the agent as the service manager would, with the same command on every host, and waits until it listens.
      */
     void startService(String host) {
-        ProgramRun run = shell(host, "setsid --fork quorate-agent run </dev/null >>" + log(host) + " 2>&1");
+        startService(host, "");
+    }
+
+    /** Starts the agent after the given shell commands, which can change its environment. */
+    void startService(String host, String prefix) {
+        ProgramRun run = shell(host, prefix + "setsid --fork quorate-agent run </dev/null >>" + log(host) + " 2>&1");
         if (run.exitCode() != 0) {
             throw new AssertionError(run.output());
         }
@@ -164,7 +173,7 @@ return network.pids(host).isEmpty();
     }
 
     /** Returns the cluster status and the end of every log, for a failure message. */
-    private String describe() {
+    String describe() {
         StringBuilder text = new StringBuilder(ask("status").output());
         names.forEach(host -> text.append(LocalCluster.end(log(host))));
         return text.toString();

@@ -12,6 +12,7 @@ import java.net.Proxy;
 import java.net.URI;
 import java.net.URLConnection;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,13 +46,19 @@ final class PatroniCluster implements ComparedCluster, AutoCloseable {
     private final ClusterLocation location = ClusterLocation.singleUse(NODES.size());
     private final List<PatroniHost> hosts = new ArrayList<>();
     private final Runnable onExit = this::close;
-    private final NodeNetwork network = NodeNetwork.of(NODES);
+    private final NodeNetwork network;
 
     /** Creates a cluster with the PostgreSQL parameters and the server certificate of the given one. */
     PatroniCluster(ComparedCluster model) throws IOException {
+        this(ComparedParameters.configured(model), NodeNetwork.of(NODES));
+    }
+
+    /** Creates a cluster in a network that may have further hosts. Closing the cluster also closes the network. */
+    PatroniCluster(Map<String, String> parameters, NodeNetwork network) throws IOException {
+        this.network = network;
         Leftovers.add(onExit);
         try {
-            Map<String, String> parameters = ComparedParameters.configured(model);
+
             for (String node : NODES) {
                 hosts.add(new PatroniHost(node, network, location.folder(), parameters));
                 host(node).startEtcd();
@@ -121,7 +128,8 @@ final class PatroniCluster implements ComparedCluster, AutoCloseable {
     /** Checks both PostgreSQL and etcd, because Patroni promotes only a standby that etcd records as synchronous. */
     private boolean isHealthyPrimary(String node) {
         JsonNode replication = get(node, "/primary").path("replication");
-        if (!replication.findValuesAsText("state").equals(List.of("streaming", "streaming"))
+        if (Collections.frequency(replication.findValuesAsText("usename"), "replicator") != 2
+                || !replication.findValuesAsText("state").stream().allMatch("streaming"::equals)
                 || !replication.findValuesAsText("sync_state").contains("sync")) {
             return false;
         }
@@ -221,14 +229,14 @@ final class PatroniCluster implements ComparedCluster, AutoCloseable {
         }
     }
 
-    private String patronictl(String... arguments) {
+    String patronictl(String... arguments) {
         List<String> command = new ArrayList<>(PatroniHost.command(
                 "patronictl", "-c", hosts.get(0).configuration().toString()));
         command.addAll(List.of(arguments));
         return succeed(network.on("n1", ServerAccount.command(command)));
     }
 
-    private PatroniHost host(String node) {
+    PatroniHost host(String node) {
         return hosts.get(NODES.indexOf(node));
     }
 

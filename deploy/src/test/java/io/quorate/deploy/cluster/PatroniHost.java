@@ -94,8 +94,22 @@ final class PatroniHost {
         return address(name, REST);
     }
 
+    Path data() {
+        return home.resolve("data");
+    }
+
     NodeProcesses server() {
-        return new NodeProcesses(home.resolve("data"));
+        return new NodeProcesses(data());
+    }
+
+    /** Stops Patroni as its service does, which shuts PostgreSQL down cleanly. */
+    void stopPatroni() {
+        process("patroni").destroy();
+        Waiting.until(
+                "Patroni exits on " + name,
+                Incident.STREAMS,
+                () -> !process("patroni").isAlive(),
+                this::describe);
     }
 
     List<String> psqlCommand(String statement) {

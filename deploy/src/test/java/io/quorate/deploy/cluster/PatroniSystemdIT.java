@@ -5,11 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs the commands of {@code install/migrating.md} on Debian 13 hosts, from a three-node Patroni cluster with tags to Quorate
+ * Runs the in-place migration of {@code install/migrating.md} on Debian 13 hosts, from a three-node Patroni cluster with tags to Quorate
  * and back.
  */
 @Tag("slow")
@@ -33,7 +34,7 @@ class PatroniSystemdIT {
                   recovery_conf: {archive_cleanup_command: /bin/true}
                   pg_hba:
                   - local all all peer
-                  - host replication replicator all scram-sha-256
+                  - host replication replicator,quorate_replication all scram-sha-256
                   - host all all all scram-sha-256
               initdb: [data-checksums, {encoding: UTF8}]
             postgresql:
@@ -63,23 +64,17 @@ class PatroniSystemdIT {
             sql(hosts, "db1", "SELECT pg_reload_conf()");
             List<String> checks = healthChecks(hosts);
 
-            String printed = prepare(hosts, page.take("Prepare"));
-            switchToQuorate(hosts, page.take("Switch to Quorate"), printed);
-            List<String> finish = page.take("Check and finish");
-            run(hosts, "db1", finish.subList(0, 4));
-            hosts.succeed(
-                    "db1",
-                    printed.substring(
-                            printed.indexOf("clusterctl settings set"), printed.indexOf("# Settings without")));
+            String settings = prepare(hosts, page.take("Check").get(0));
+            migrate(hosts, page.take("Migrate in place"), settings);
+            hosts.succeed("db2", "curl -f http://db2:8008/primary");
+            sql(hosts, "db2", "INSERT INTO orders VALUES (1001)");
+            hosts.succeed("db1", "clusterctl switchover --yes --to n1; clusterctl wait --for healthy --timeout 5min");
             assertThat(healthChecks(hosts))
                     .isEqualTo(checks)
                     .containsExactly("200 503 200", "503 200 200", "503 503 503");
             assertMigrated(hosts);
 
-            run(hosts, "db1", finish.subList(4, finish.size()));
-            hosts.succeed("db2", "clusterctl wait --for healthy --timeout 5min; curl -f http://db2:8008/primary");
-            sql(hosts, "db2", "INSERT INTO orders VALUES (1001)");
-            rollBack(hosts, page.take("Roll back to Patroni"));
+            rollBack(hosts);
             assertThat(sql(hosts, "db3", "SELECT count(*), current_setting('work_mem') FROM orders"))
                     .isEqualTo("1001|20MB");
         }
@@ -109,41 +104,42 @@ class PatroniSystemdIT {
         hosts.await("db1", "curl -f http://db2:8008/sync", output -> true);
     }
 
-    /** Returns what the import and init printed. The packages are installed already, so that command is skipped. */
-    private static String prepare(SystemdHosts hosts, List<String> commands) {
-        hosts.succeed("db1", "cp db2.yml db3.yml /root");
-        String printed = run(hosts, "db1", commands.subList(1, 4));
-        assertThat(printed).contains("\n" + commands.get(3) + "\n").doesNotContain("The files disagree");
-        assertThat(commands).hasSize(5);
-        ProgramRun check = hosts.run("db1", commands.get(4));
-        assertThat(check.exitCode()).as(check.output()).isEqualTo(4);
-        assertThat(check.output().lines().filter(line -> line.startsWith("refused:")))
-                .singleElement()
-                .asString()
-                .contains("a server is running");
-        return printed;
+    /** Creates the role that the check asks for, and returns the settings command. */
+    private static String prepare(SystemdHosts hosts, String command) {
+        String check = "PGPASSWORD=super " + command;
+        sql(
+                hosts,
+                "db1",
+                hosts.run("db1", check)
+                                .stdout()
+                                .lines()
+                                .filter(line -> line.endsWith(";"))
+                                .collect(Collectors.joining())
+                        + "ALTER ROLE quorate_replication PASSWORD 'follow'");
+        hosts.succeed("db1", PATRONICTL + "show-config >cluster.yml");
+        String printed = hosts.succeed("db1", check);
+        return printed.substring(printed.indexOf("\nclusterctl settings set"));
     }
 
-    private static void switchToQuorate(SystemdHosts hosts, List<String> commands, String printed) {
+    private static void migrate(SystemdHosts hosts, List<String> commands, String settings) {
+        String printed = hosts.succeed("db1", "export PGPASSWORD=follow\n" + lines(commands, 0, 3));
+        assertThat(printed).contains("\n" + commands.get(1) + "\n").doesNotContain("The files disagree");
         List<String> joins = printed.lines()
                 .filter(line -> line.startsWith("quorate-agent join "))
                 .toList();
-        run(hosts, "db1", commands.subList(0, 2));
-        for (int i = 0; i < STANDBYS.size(); i++) {
-            String join = joins.get(i);
-            assertThat(run(
-                            hosts,
-                            STANDBYS.get(i),
-                            commands.subList(2, 5).stream()
-                                    .map(line -> line.endsWith("TOKEN") ? join : line)
-                                    .toList()))
-                    .contains("listen.http: " + STANDBYS.get(i) + ":8008");
+        for (String host : STANDBYS) {
+            assertThat(hosts.succeed(
+                            host,
+                            lines(commands, 3, 5)
+                                    .replace("quorate-agent join db1:7401 TOKEN", joins.get(STANDBYS.indexOf(host)))))
+                    .contains("listen.http: " + host + ":8008");
         }
-        run(hosts, "db1", commands.subList(5, 6));
+        STANDBYS.forEach(host -> hosts.succeed(host, lines(commands, 5, 7).replace("n2", host.replace("db", "n"))));
+        hosts.succeed("db1", settings);
         // Patroni's primary still accepts writes and answers the load balancer.
         sql(hosts, "db1", "UPDATE orders SET id = id WHERE id = 1");
         hosts.succeed("db1", "curl -f http://db1:8008/primary");
-        run(hosts, "db1", commands.subList(6, commands.size()));
+        hosts.succeed("db1", lines(commands, 7, commands.size()));
     }
 
     private static void assertMigrated(SystemdHosts hosts) {
@@ -153,24 +149,26 @@ class PatroniSystemdIT {
                                     hosts,
                                     host,
                                     "SELECT count(*), current_setting('work_mem'), current_setting('max_connections'), current_setting('archive_cleanup_command') FROM orders"))
-                    .isEqualTo("1000|20MB|120|/bin/true");
+                    .isEqualTo("1001|20MB|120|");
             hosts.succeed(host, "PGPASSWORD=super psql -h localhost -U postgres -c 'SELECT 1'");
         }
         assertThat(sql(hosts, "db1", "SHOW synchronous_standby_names"))
                 .contains("n2")
                 .doesNotContain("n3");
         assertThat(sql(hosts, "db1", "SELECT slot_name FROM pg_replication_slots WHERE slot_name !~ '^quorate_'"))
-                .isEqualTo("outside");
+                .isEmpty();
         assertThat(hosts.succeed("db1", "clusterctl settings show")).containsOnlyOnce("replicator");
         assertThat(hosts.run("db1", "clusterctl explain why-not n3").output()).contains("priority");
     }
 
-    private static void rollBack(SystemdHosts hosts, List<String> commands) {
-        run(hosts, "db1", commands.subList(0, 2));
-        SystemdHosts.NAMES.forEach(host -> run(hosts, host, commands.subList(2, 4)));
-        run(hosts, "db1", commands.subList(4, 6));
+    private static void rollBack(SystemdHosts hosts) {
+        hosts.succeed("db1", "clusterctl detach --yes");
+        SystemdHosts.NAMES.forEach(
+                host -> hosts.succeed(host, "quorate-agent stop; systemctl disable --now quorate-agent"));
+        hosts.succeed("db1", "systemctl enable --now patroni");
         hosts.await("db1", "curl -f http://db1:8008/primary", output -> true);
-        STANDBYS.forEach(host -> run(hosts, host, commands.subList(6, commands.size())));
+        STANDBYS.forEach(
+                host -> hosts.succeed(host, "mv /var/lib/postgresql/17/main{,.old}; systemctl enable --now patroni"));
         awaitPatroniStandbys(hosts);
     }
 
@@ -184,10 +182,8 @@ class PatroniSystemdIT {
                 .toList();
     }
 
-    /** Runs commands of the page, and answers the prompts of those that ask for confirmation. */
-    private static String run(SystemdHosts hosts, String host, List<String> commands) {
-        return hosts.succeed(
-                host, String.join("\n", commands).replaceAll("(?m)^clusterctl (switchover|detach).*", "$0 --yes"));
+    private static String lines(List<String> commands, int from, int to) {
+        return String.join("\n", commands.subList(from, to));
     }
 
     private static String sql(SystemdHosts hosts, String host, String statement) {

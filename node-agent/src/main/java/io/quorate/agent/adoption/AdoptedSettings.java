@@ -47,7 +47,7 @@ public record AdoptedSettings(
      * The parameters that name paths private to one server. On another host, the same paths may belong to a different
      * server.
      */
-    private static final Set<String> HOST_SPECIFIC_PARAMETERS = Set.of("external_pid_file", "stats_temp_directory");
+    public static final Set<String> HOST_SPECIFIC_PARAMETERS = Set.of("external_pid_file", "stats_temp_directory");
 
     private static final String SECRET =
             "the value appears to be a secret, which every user who can read the cluster-wide settings would see, so it applies to this node only."

@@ -3,17 +3,22 @@ package io.quorate.agent.cli;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentConfig.PostgresConfig;
 import io.quorate.agent.config.AgentExit;
+import io.quorate.agent.config.ConnectionString;
 import io.quorate.agent.config.LoadedConfig;
+import io.quorate.agent.config.PostgresBinaries;
+import io.quorate.agent.source.SourceCheck;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
@@ -24,7 +29,7 @@ import picocli.CommandLine.Spec;
         description =
                 "Show what adopting the data directory postgres.data would break or change, or why it cannot be adopted. This command changes nothing, and the server may keep running. Run it as the server's user or as root.",
         mixinStandardHelpOptions = true,
-        footer = "  quorate-agent adopt-check")
+        footer = {"  quorate-agent adopt-check", "  quorate-agent adopt-check --source host=db1,db2,db3"})
 final class AdoptCheckCommand implements Callable<Integer> {
     static final String NAME = "adopt-check";
 
@@ -39,6 +44,13 @@ final class AdoptCheckCommand implements Callable<Integer> {
                     "Also list what needs no action, including every parameter and rule that becomes cluster-wide.")
     private boolean isComplete;
 
+    @Option(
+            names = "--source",
+            paramLabel = "CONNINFO",
+            description =
+                    "Instead, show what these hosts need before 'init --source' can follow them, and what is not copied. Name a superuser (default: postgres), and give its password in PGPASSWORD. No configuration file is needed.")
+    private @Nullable String source;
+
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
@@ -48,6 +60,9 @@ final class AdoptCheckCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws InterruptedException {
+        if (source != null) {
+            return checkSource(source).code();
+        }
         PrintWriter err = spec.commandLine().getErr();
         Optional<AgentConfig> loaded = config.read(context.environment(), err).map(LoadedConfig::config);
         if (loaded.isEmpty()) {
@@ -80,6 +95,28 @@ final class AdoptCheckCommand implements Callable<Integer> {
         } catch (IOException e) {
             err.println("run this command as the owner of the data directory or as root (" + e + ")");
             return AgentExit.PRECONDITION.code();
+        }
+    }
+
+    private AgentExit checkSource(String conninfo) throws InterruptedException {
+        SourceCheck check;
+        try {
+            ConnectionString parsed = ConnectionString.parse(conninfo);
+            check = new SourceCheck(
+                    parsed.toSource("", ""),
+                    parsed.value("user").orElse("postgres"),
+                    parsed.value("password").orElse(context.environment().getOrDefault("PGPASSWORD", "")),
+                    PostgresBinaries.ofThisMachine(context.environment()).findDefault());
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), "--source: " + e.getMessage(), e);
+        }
+        try {
+            SourceCheck.Report report = check.run();
+            report.lines().forEach(spec.commandLine().getOut()::println);
+            return report.isReady() ? AgentExit.OK : AgentExit.PRECONDITION;
+        } catch (IOException e) {
+            spec.commandLine().getErr().println("could not check this host: " + e.getMessage());
+            return AgentExit.PRECONDITION;
         }
     }
 }

@@ -3,6 +3,7 @@ package io.quorate.agent.cli;
 import io.quorate.agent.adoption.importer.ImportSource;
 import io.quorate.agent.adoption.importer.Imported;
 import io.quorate.agent.adoption.importer.Migration;
+import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.ConfigException;
 import io.quorate.agent.config.ConfigFile;
@@ -11,6 +12,7 @@ import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileOwner;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Source;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -23,10 +25,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -93,6 +97,15 @@ final class ImportCommand implements Callable<Integer> {
             description =
                     "Also print the commands that set Patroni's parameters, rules and slots in a cluster that does not adopt the server. An adoption takes them over without these commands.")
     private boolean printsAllSettings;
+
+    @Mixin
+    private StandbyClusterOptions standby = new StandbyClusterOptions();
+
+    @Option(
+            names = "--adopt",
+            description =
+                    "With --source, keep the existing hosts and data directories. Otherwise, name each new host with NODE=HOST, and run this command on the first.")
+    private boolean adopts;
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -164,7 +177,10 @@ final class ImportCommand implements Callable<Integer> {
                     "--output requires the configuration file of a node, but \"" + file
                             + "\" does not describe a node");
         }
-        text.settings(printsAllSettings || imported.node().isEmpty());
+        boolean printsAll = printsAllSettings || imported.node().isEmpty();
+        if (printsAll || standby.source(spec.commandLine()).isEmpty()) {
+            text.settings(printsAll);
+        }
         text.differences();
         text.remarks();
         return AgentExit.OK;
@@ -185,7 +201,14 @@ final class ImportCommand implements Callable<Integer> {
         Path usual = new ConfigOption().path(context.environment()).toAbsolutePath();
         Path target = output == null ? usual : output.toAbsolutePath();
         NodeFile.Locations paths = new PathOptions().at(target, members.get(0));
-        NodeFile wanted = new NodeFile(node.cluster(), node.id(), members, Map.of(), paths, node.own(), notLoadBalanced)
+        NodeFile wanted = new NodeFile(
+                        node.cluster(),
+                        node.id(),
+                        members,
+                        Map.of(),
+                        paths,
+                        settings(imported, members),
+                        notLoadBalanced)
                 .withDefaults(HttpOptions.defaults(members.get(0)));
         String content = NewNodeLog.onThisHost().addTo(wanted, Map.of()).text();
         check(target, content);
@@ -200,8 +223,44 @@ final class ImportCommand implements Callable<Integer> {
             return false;
         }
         text.nodes(members);
-        text.steps(node.cluster(), members, target.equals(usual) ? Optional.empty() : Optional.of(target));
+        Optional<Path> config = target.equals(usual) ? Optional.empty() : Optional.of(target);
+        if (standby.source(spec.commandLine()).isPresent()) {
+            text.standbySteps(node.cluster(), members, config, adopts);
+        } else {
+            text.steps(node.cluster(), members, config);
+        }
         return true;
+    }
+
+    /** Returns the first node's settings. On a new host, the paths and addresses of the old one do not apply. */
+    private Map<String, String> settings(List<Imported.Node> imported, List<Member> members) {
+        Map<String, String> own = new TreeMap<>(imported.get(0).own());
+        Optional<Source> source = standby.source(spec.commandLine());
+        source.map(StandbyClusterOptions::settings).ifPresent(own::putAll);
+        if (source.isEmpty() || adopts) {
+            return own;
+        }
+        for (Member member : members) {
+            if (source.get().hosts().contains(member.postgresAddress())
+                    || imported.stream()
+                            .anyMatch(old -> old.postgres().toString().equals(member.postgresAddress()))) {
+                throw new ParameterException(
+                        spec.commandLine(),
+                        member.id() + " would use the source's address " + member.postgresAddress()
+                                + ": name its new host with " + member.id()
+                                + "=HOST, or add --adopt to migrate in place");
+            }
+        }
+        own.keySet().removeAll(Set.of("postgres.adopt", "postgres.data", "postgres.binaries"));
+        for (String setting : List.of("postgres.listen", "listen.http")) {
+            own.computeIfPresent(setting, (unused, text) -> {
+                Address old = Address.parse(text);
+                return old.isWildcard() || old.isLoopback()
+                        ? text
+                        : new Address(ImportMembers.hostOf(members.get(0)), old.port()).toString();
+            });
+        }
+        return own;
     }
 
     private void check(Path target, String content) throws ConfigException {

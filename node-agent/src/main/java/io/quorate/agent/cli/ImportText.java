@@ -76,23 +76,11 @@ final class ImportText {
      * @param file the agent configuration file; empty if it is at the default path
      */
     void steps(String cluster, List<Member> members, Optional<Path> file) {
-        String named = members.stream()
-                .map(member -> member.id() + "=" + ImportMembers.hostOf(member))
-                .collect(Collectors.joining(" "));
-        String witnesses = members.stream()
-                .filter(member -> !member.isData())
-                .map(member -> member.id().name())
-                .collect(Collectors.joining(","));
-        String config = file.map(path -> " --config " + SettingsCommands.shellQuote(path.toString()))
-                .orElse("");
         String self = members.get(0).id().name();
         section(
                 "On the host of " + self
                         + ", which must be the primary, run these commands and start the agent. PostgreSQL keeps running:",
-                List.of(
-                        "quorate-agent init " + cluster + " " + named
-                                + (witnesses.isEmpty() ? "" : " --witness " + witnesses) + config,
-                        "quorate-agent adopt-check" + config));
+                List.of(init(cluster, members, file), "quorate-agent adopt-check" + config(file)));
         out.println();
         out.println(
                 "# On each other host, stop the old cluster manager and its standby, run the join command that init printed, and start the agent.");
@@ -100,6 +88,36 @@ final class ImportText {
                 "When this command succeeds, stop the old cluster manager and PostgreSQL on " + self
                         + ". The agent then adopts the server:",
                 List.of("clusterctl wait --for ready-to-adopt --timeout 5min"));
+    }
+
+    /** Prints the steps that create a standby cluster. */
+    void standbySteps(String cluster, List<Member> members, Optional<Path> file, boolean adopts) {
+        section(
+                "On the host of " + members.get(0).id()
+                        + ", set PGPASSWORD to the password of the source's role quorate_replication, run this command and start the agent:",
+                List.of(init(cluster, members, file)));
+        out.println();
+        out.println(
+                "# On each other host, run the join command that init printed"
+                        + (adopts ? " with --adopt and --data" : "")
+                        + ", and start the agent. 'quorate-agent adopt-check --source' prints the command that copies the parameters and rules.");
+    }
+
+    private static String init(String cluster, List<Member> members, Optional<Path> file) {
+        String named = members.stream()
+                .map(member -> member.id() + "=" + ImportMembers.hostOf(member))
+                .collect(Collectors.joining(" "));
+        String witnesses = members.stream()
+                .filter(member -> !member.isData())
+                .map(member -> member.id().name())
+                .collect(Collectors.joining(","));
+        return "quorate-agent init " + cluster + " " + named + (witnesses.isEmpty() ? "" : " --witness " + witnesses)
+                + config(file);
+    }
+
+    private static String config(Optional<Path> file) {
+        return file.map(path -> " --config " + SettingsCommands.shellQuote(path.toString()))
+                .orElse("");
     }
 
     /**

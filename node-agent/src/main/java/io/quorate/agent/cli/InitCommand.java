@@ -218,9 +218,9 @@ final class InitCommand implements Callable<Integer> {
             obstacles = StartChecks.unsupportedVersion(plan.config()).stream().toList();
         }
         if (source.isPresent() && !source.equals(plan.config().source())) {
-            obstacles = List.of(
-                    file + " exists, and has another source than --source: remove the file, or give it the settings "
-                            + StandbyClusterOptions.settings(source.get()));
+            obstacles = List.of(file
+                    + " exists, and has another source than --source: remove the file (and repeat an import with --source), or give it the settings "
+                    + StandbyClusterOptions.settings(source.get()));
         }
         if (obstacles.isEmpty() && plan.config().source().isPresent()) {
             obstacles = prepareSource(plan.config());

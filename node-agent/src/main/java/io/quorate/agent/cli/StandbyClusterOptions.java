@@ -14,13 +14,13 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
-/** The options with which {@code init} creates a standby cluster. */
+/** The options with which {@code init} and {@code import} configure a standby cluster. */
 final class StandbyClusterOptions {
     @Option(
             names = "--source",
             paramLabel = "CONNINFO",
             description =
-                    "Create a standby cluster that follows these hosts, such as 'host=db1,db2,db3 port=5432'. Give the password of the source's role quorate_replication in PGPASSWORD or in the string.")
+                    "Create a standby cluster that follows these hosts, such as 'host=db1,db2,db3 port=5432'. Give 'init' the password of the source's role quorate_replication in PGPASSWORD or in the string.")
     private @Nullable String conninfo;
 
     @Option(

@@ -65,7 +65,12 @@ public final class PostgresBinaries {
                 return fitting;
             }
         }
-        return Stream.concat(searchPath.stream(), versioned.stream())
+        return findDefault();
+    }
+
+    /** Returns the directory that a node without data uses. */
+    public Optional<Path> findDefault() {
+        return Stream.concat(searchPath.stream(), versioned().stream())
                 .filter(directory -> missing(directory).isEmpty())
                 .findFirst();
     }

@@ -50,9 +50,15 @@ public final class SourcePreflight {
         systems.forEach((where, system) -> refusals.add(where + " has the system identifier "
                 + Long.toUnsignedString(system) + ", but the source's primary has "
                 + Long.toUnsignedString(primary.get().systemIdentifier())));
-        int major = primary.get().majorVersion();
+        refusals.addAll(versionRefusals(
+                primary.get().majorVersion(), node.postgres().flatMap(AgentConfig.PostgresConfig::binaries)));
+        return refusals;
+    }
+
+    static List<String> versionRefusals(int major, Optional<Path> programs) throws IOException, InterruptedException {
+        List<String> refusals = new ArrayList<>();
         MajorVersions.refusal(Integer.toString(major)).ifPresent(refusals::add);
-        Optional<Path> programs = node.postgres().flatMap(AgentConfig.PostgresConfig::binaries);
+
         if (programs.isPresent()) {
             String local = StartChecks.versionOf(programs.get().resolve("postgres"));
             if (!local.matches(major + "(\\D.*)?")) {

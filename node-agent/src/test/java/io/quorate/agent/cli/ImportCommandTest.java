@@ -62,6 +62,21 @@ class ImportCommandTest {
         assertThat(out.toString()).contains("\nclusterctl settings set \\\n  work_mem=64MB\n");
     }
 
+    @Test
+    void a_standby_cluster_keeps_the_data_directory_only_with_adopt() {
+        String source = "--source=host=10.0.0.1 port=5433 password=hidden";
+        assertThat(run("import", patroni.toString(), source)).isEqualTo(2);
+        assertThat(err.toString()).contains("pg1=HOST, or add --adopt");
+
+        assertThat(run("import", patroni.toString(), source, "pg1=10.0.1.1")).isZero();
+        assertThat(out.toString())
+                .contains("hosts: \"10.0.0.1:5433\"", "init batman pg1=10.0.1.1")
+                .doesNotContain("/srv/pg", "adopt: true", "ready-to-adopt", "hidden");
+
+        assertThat(run("import", patroni.toString(), source, "--adopt")).isZero();
+        assertThat(out.toString()).contains("data: /srv/pg", "adopt: true");
+    }
+
     /** What is written is what 'init' goes on with, and what 'check' accepts as soon as there are secrets. */
     @Test
     void init_uses_the_generated_file() throws IOException {

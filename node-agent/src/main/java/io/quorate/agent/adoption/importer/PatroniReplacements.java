@@ -9,7 +9,7 @@ final class PatroniReplacements {
             namespace = not needed: the cluster name is sufficient
             etcd, etcd3, consul, zookeeper, exhibitor, kubernetes, raft = not needed: the agents form their own Raft group and use no external DCS
             citus = Citus is not supported
-            standby_cluster = standby clusters are not supported: promote this cluster before you migrate it
+            standby_cluster = to keep following these hosts, give them to this command with --source
             log = the agent logs to stderr, which the service manager collects. Set QUORATE_AGENT_LOG_LEVEL=DEBUG for more detail
             watchdog = not needed: the guard kills PostgreSQL if the agent hangs or dies, without a watchdog device
             ctl = clusterctl authenticates with a client certificate file for each user: run 'quorate-agent access NAME'

@@ -9,6 +9,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Normalizes a raw pg_hba.conf or pg_ident.conf into lines that have the same meaning on every node. Comments are
@@ -55,6 +56,24 @@ public final class HbaLines {
             read.add(file, 0);
         }
         return List.copyOf(read.lines);
+    }
+
+    /** Returns the rules of a file from another host, or empty if they refer to further files. */
+    public static Optional<List<String>> selfContained(String text) {
+        List<List<String>> rules = text.replaceAll("\\\\\r?\n", "")
+                .lines()
+                .map(HbaTokens::fields)
+                .filter(fields -> !fields.isEmpty())
+                .toList();
+        boolean hasReferences = rules.stream()
+                .anyMatch(fields -> HbaIncludes.INCLUDE_DIRECTIVES.contains(fields.get(0))
+                        || fields.stream()
+                                .flatMap(field -> HbaTokens.tokens(field).stream())
+                                .anyMatch(token -> token.startsWith("@")));
+        return hasReferences
+                ? Optional.empty()
+                : Optional.of(
+                        rules.stream().map(fields -> String.join(" ", fields)).toList());
     }
 
     private void add(Path file, int depth) throws IOException {

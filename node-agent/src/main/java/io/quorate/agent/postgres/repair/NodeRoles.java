@@ -1,6 +1,8 @@
 package io.quorate.agent.postgres.repair;
 
+import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.UpstreamConfig;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -13,7 +15,8 @@ import java.util.stream.Collectors;
  * @param isClosed true if the database that the nodes connect to accepts only superusers; empty if that database does
  *     not exist
  */
-record NodeRoles(Optional<ReplicationRole> replication, Optional<Superuser> superuser, Optional<Boolean> isClosed) {
+public record NodeRoles(
+        Optional<ReplicationRole> replication, Optional<Superuser> superuser, Optional<Boolean> isClosed) {
     private static final String ROLE = UpstreamConfig.REPLICATION_ROLE;
 
     /**
@@ -85,6 +88,30 @@ record NodeRoles(Optional<ReplicationRole> replication, Optional<Superuser> supe
             List<String> missingFunctions) {}
 
     record Superuser(boolean canLogIn, boolean isSuperuser) {}
+
+    /** Returns the psql commands that the role still needs on the source of a standby cluster. They contain no password. */
+    public static List<String> statementsForSource(ServerSession primary) throws SQLException {
+        Optional<ReplicationRole> existing = read(primary.row(QUERY, "")).replication();
+        ReplicationRole role =
+                existing.orElse(new ReplicationRole(true, true, false, false, "", "", false, true, FUNCTIONS));
+        List<Repair> repairs = new ArrayList<>();
+        addAttributes(role, true, "", repairs);
+        addPrivileges(role, repairs);
+        if (existing.isEmpty()
+                || !primary.isTrue("SELECT pg_has_role(?::name, 'pg_read_all_settings', 'USAGE')", ROLE)) {
+            repairs.add(grant("pg_read_all_settings"));
+        }
+        List<String> lines = new ArrayList<>();
+        addIf(existing.isEmpty(), "CREATE ROLE " + ROLE + " LOGIN REPLICATION;", lines);
+        repairs.stream()
+                .map(Repair::statement)
+                .filter(statement -> !statement.equals(role.resets()))
+                .forEach(statement -> lines.add(statement + ";"));
+        if (!role.storedPassword().startsWith("SCRAM-SHA-256$")) {
+            lines.addAll(List.of("SET password_encryption = 'scram-sha-256';", "\\password " + ROLE));
+        }
+        return lines;
+    }
 
     static NodeRoles read(List<Optional<String>> row) {
         Optional<ReplicationRole> replication = row.get(0)

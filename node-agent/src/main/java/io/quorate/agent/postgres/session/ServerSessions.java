@@ -11,6 +11,8 @@ import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -297,8 +299,21 @@ public final class ServerSessions {
         return connectUpstream(host, password, properties);
     }
 
+    /** Opens a session to any database of a source host. */
+    public static ServerSession openSourceDatabase(
+            Upstream host, String database, String user, String password, Deadline deadline) throws SQLException {
+        Properties properties = PrivateSocket.commonProperties(deadline);
+        properties.setProperty("user", user);
+        return connectUpstream(host, database, password, properties);
+    }
+
     private static ServerSession connectUpstream(Upstream upstream, String password, Properties properties)
             throws SQLException {
+        return connectUpstream(upstream, UpstreamConfig.DATABASE, password, properties);
+    }
+
+    private static ServerSession connectUpstream(
+            Upstream upstream, String database, String password, Properties properties) throws SQLException {
         // Use the same TLS options as for libpq; see UpstreamConfig.conninfo.
         String tlsMode = upstream.acceptsTls() ? "require" : "prefer";
         properties.putIfAbsent("sslmode", tlsMode);
@@ -308,7 +323,8 @@ public final class ServerSessions {
         properties.putIfAbsent("user", UpstreamConfig.REPLICATION_ROLE);
         properties.setProperty("password", password);
 
-        String url = "jdbc:postgresql://" + upstream.usableAddress() + "/" + UpstreamConfig.DATABASE;
+        String url = "jdbc:postgresql://" + upstream.usableAddress() + "/"
+                + URLEncoder.encode(database, StandardCharsets.UTF_8);
         properties.setProperty("options", SessionOptions.FOR_UPSTREAM);
         properties.setProperty("socketFactory", InterruptibleSockets.class.getName());
         Connection connection = ServerSession.connect(url, properties);

@@ -21,14 +21,13 @@ import java.util.function.Consumer;
  * Checks that this node's installation of the new version has the libraries, extensions, dictionaries and collations
  * that the data uses.
  */
-final class UpgradeInstallationCheck {
+public final class UpgradeInstallationCheck {
     /**
      * Queries the libraries of user-defined C functions. In all these queries, user-created objects have OIDs of 16384
      * or higher.
      */
-    private static final String LIBRARIES =
-            "SELECT DISTINCT probin FROM pg_proc p JOIN pg_language l ON l.oid = prolang"
-                    + " WHERE lanname = 'c' AND probin IS NOT NULL AND p.oid >= 16384";
+    public static final String LIBRARIES = "SELECT DISTINCT probin FROM pg_proc p JOIN pg_language l ON l.oid = prolang"
+            + " WHERE lanname = 'c' AND probin IS NOT NULL AND p.oid >= 16384";
 
     private static final String LOADED = "SELECT name, setting FROM ("
             + "(SELECT DISTINCT ON (lower(name)) lower(name) AS name, setting FROM pg_file_settings ORDER BY lower(name), seqno DESC)"
@@ -45,7 +44,7 @@ final class UpgradeInstallationCheck {
                     + " WHERE d.oid >= 16384 AND dictinitoption IS NOT NULL AND (t.oid < 16384 OR extname IS NOT NULL)";
 
     /** Queries the collations in use. The locale column has been renamed twice, so it is read through JSON. */
-    private static final String COLLATIONS = "SELECT collprovider::text,"
+    public static final String COLLATIONS = "SELECT collprovider::text,"
             + " COALESCE(to_jsonb(c) ->> 'colllocale', to_jsonb(c) ->> 'colliculocale', collcollate::text), collversion"
             + " FROM pg_collation c WHERE collprovider IN ('c', 'i') AND (oid >= 16384 OR oid IN"
             + " (SELECT refobjid FROM pg_depend WHERE refclassid = 'pg_collation'::regclass AND objid >= 16384))"

@@ -1,0 +1,196 @@
+package io.quorate.agent.source;
+
+import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.repair.NodeRoles;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.session.ServerSessions;
+import io.quorate.agent.postgres.session.UpstreamConfig;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Source;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** Finds what a source still needs before a standby cluster can follow it. It changes nothing, and an instance is used once. */
+public final class SourceCheck {
+    private static final String ROLE = UpstreamConfig.REPLICATION_ROLE;
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    /** Each of three nodes uses two WAL senders during its clone. */
+    private static final int SENDERS = 6;
+
+    /** Finds the first rule for the role from this host. Host names in a rule are assumed to match. */
+    private static final String IS_ADMITTED = """
+            SELECT COALESCE((SELECT auth_method IN ('scram-sha-256', 'md5', 'trust') FROM pg_hba_file_rules
+            WHERE type IN ('host', 'hostnogssenc', CASE current_setting('ssl') WHEN 'on' THEN 'hostssl' ELSE 'hostnossl' END)
+            AND database && ?::text[] AND user_name && ARRAY['all', ?::text]
+            AND CASE WHEN netmask IS NULL THEN true WHEN family(netmask::inet) <> family(inet_client_addr()) THEN false
+            ELSE address::inet & netmask::inet = inet_client_addr() & netmask::inet END LIMIT 1), false)""";
+
+    private final Source source;
+    private final String user;
+    private final String password;
+    private final Optional<Path> programs;
+    private final Set<String> refusals = new LinkedHashSet<>();
+    private final Map<String, List<String>> needs = new LinkedHashMap<>();
+    private final Set<String> warnings = new LinkedHashSet<>();
+    private final List<String> commands = new ArrayList<>();
+    private final Map<String, String> systems = new TreeMap<>();
+    private final List<String> primaries = new ArrayList<>();
+
+    /** The lines to print, and whether the source can be followed as it is. */
+    public record Report(List<String> lines, boolean isReady) {}
+
+    /**
+     * Creates a check.
+     *
+     * @param programs the directory of the PostgreSQL programs on this host
+     */
+    public SourceCheck(Source source, String user, String password, Optional<Path> programs) {
+        this.source = source;
+        this.user = user;
+        this.password = password;
+        this.programs = programs;
+    }
+
+    public Report run() throws IOException, InterruptedException {
+        for (String host : source.hosts()) {
+            try (ServerSession session = open(host, UpstreamConfig.DATABASE)) {
+                check(host, session);
+            } catch (SQLException e) {
+                refusals.add("could not check " + host + ": " + e.getMessage()
+                        + (String.valueOf(e.getSQLState()).matches("28...|42501|08004")
+                                ? " (name a superuser with user=, and set PGPASSWORD)"
+                                : ""));
+            }
+        }
+        if (Set.copyOf(systems.values()).size() > 1) {
+            refusals.add("the hosts have different system identifiers, so they are not one cluster: " + systems);
+        } else if (refusals.isEmpty() && primaries.size() != 1) {
+            refusals.add(
+                    "expected one primary among the hosts, but found " + (primaries.isEmpty() ? "none" : primaries));
+        }
+        List<String> lines = new ArrayList<>();
+        refusals.forEach(text -> lines.add("refused: " + text));
+        needs.forEach((text, hosts) -> lines.add("needed on " + String.join(", ", hosts) + ": " + text));
+        boolean isReady = lines.isEmpty();
+        warnings.forEach(text -> lines.add("warning: " + text));
+        if (isReady) {
+            lines.add("The source is ready. Once the standby cluster follows it, copy its configuration with:");
+            lines.addAll(commands);
+        }
+        return new Report(lines, isReady);
+    }
+
+    private ServerSession open(String host, String database) throws SQLException {
+        return ServerSessions.openSourceDatabase(
+                Upstream.at(Source.NODE, host, Epoch.NONE, source.requiresTls(), 0),
+                database,
+                user,
+                password,
+                Deadline.in(TIMEOUT));
+    }
+
+    private void check(String host, ServerSession session) throws SQLException, IOException, InterruptedException {
+        List<String> mismatch = SourcePreflight.versionRefusals(
+                Integer.parseInt(session.text("SHOW server_version_num")) / 10_000, programs);
+        refusals.addAll(mismatch);
+        if (programs.isEmpty()) {
+            refusals.add("could not find the PostgreSQL programs on this host: install them, or add them to PATH");
+        }
+        if (programs.isEmpty() || !mismatch.isEmpty()) {
+            return;
+        }
+        systems.put(host, session.text("SELECT system_identifier FROM pg_control_system()"));
+        boolean isPrimary = !session.isTrue("SELECT pg_is_in_recovery()");
+        if (isPrimary) {
+            primaries.add(host);
+            needLines(host, "run this with psql in the database postgres:", NodeRoles.statementsForSource(session));
+        }
+        checkReplication(host, session);
+        if (isPrimary) {
+            checkWal(session);
+            SourceContents contents = new SourceContents(programs.get(), refusals::add, warnings::add);
+            contents.checkServer(session);
+            for (String database : column(session, "SELECT datname FROM pg_database WHERE datallowconn ORDER BY 1")) {
+                try (ServerSession inside = open(host, database)) {
+                    contents.checkDatabase(inside, database);
+                } catch (SQLException e) {
+                    warnings.add("could not check the unlogged tables and collations of database " + database + ": "
+                            + e.getMessage());
+                }
+            }
+            commands.addAll(new SourceSettings(session, warnings::add).commands());
+        }
+    }
+
+    /** Checks what every host needs, because each can become the source's primary. */
+    private void checkReplication(String host, ServerSession session) throws SQLException {
+        List<String> rules = new ArrayList<>();
+        for (String database : List.of("replication", UpstreamConfig.DATABASE)) {
+            String matching = database.equals("replication") ? "{replication}" : "{all," + database + "}";
+            if (!session.isTrue(IS_ADMITTED, matching, ROLE)) {
+                rules.add("host " + database + " " + ROLE + " all scram-sha-256");
+            }
+        }
+        needLines(
+                host,
+                "put this first in pg_hba.conf (or in Patroni's pg_hba), and reload. You can replace 'all' with the nodes' network:",
+                rules);
+        int senders = SENDERS
+                + Integer.parseInt(session.text("SELECT count(*) FROM pg_stat_replication WHERE usename <> ?", ROLE));
+        if (Integer.parseInt(session.text("SHOW max_wal_senders")) < senders) {
+            need(host, "set max_wal_senders to at least " + senders + ", so that three nodes can clone, and restart");
+        }
+        if (session.text("SHOW wal_level").equals("minimal")) {
+            need(host, "set wal_level to replica, and restart");
+        }
+        if (session.text("SHOW synchronous_standby_names").contains("*")) {
+            need(
+                    host,
+                    "replace * in synchronous_standby_names with the names of the source's standbys. Otherwise the new nodes"
+                            + " confirm commits, which a failover of the source can then lose");
+        }
+    }
+
+    private void checkWal(ServerSession primary) throws SQLException {
+        if (primary.isTrue(
+                "SELECT pg_size_bytes(current_setting('wal_keep_size')) < pg_size_bytes('1GB') AND NOT EXISTS"
+                        + " (SELECT FROM pg_replication_slots WHERE slot_type = 'physical' AND restart_lsn IS NOT NULL AND starts_with(slot_name, ?))",
+                SourceWatch.slotOf(""))) {
+            warnings.add("wal_keep_size is " + primary.text("SHOW wal_keep_size")
+                    + ", and a node that falls further behind may need a new clone. Raise it, or run SELECT pg_create_physical_replication_slot('"
+                    + SourceWatch.slotOf("CLUSTER") + "', true) with the new cluster's name");
+        }
+        if (primary.isTrue(
+                "SELECT 'on' NOT IN (current_setting('wal_log_hints'), current_setting('data_checksums'))")) {
+            warnings.add(
+                    "wal_log_hints and data checksums are off, so a node that has diverged from the source cannot be rewound:"
+                            + " set wal_log_hints to on, and restart");
+        }
+    }
+
+    private void needLines(String host, String action, List<String> lines) {
+        if (!lines.isEmpty()) {
+            need(host, action + "\n    " + String.join("\n    ", lines));
+        }
+    }
+
+    private void need(String host, String action) {
+        needs.computeIfAbsent(action, unused -> new ArrayList<>()).add(host);
+    }
+
+    static List<String> column(ServerSession session, String query) throws SQLException {
+        return session.rows(query).stream().flatMap(row -> row.get(0).stream()).toList();
+    }
+}
