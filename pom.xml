@@ -89,6 +89,7 @@
     <assembly-plugin.version>3.7.1</assembly-plugin.version>
     <clean-plugin.version>3.5.0</clean-plugin.version>
     <compiler-plugin.version>3.14.1</compiler-plugin.version>
+    <cyclonedx-plugin.version>2.9.1</cyclonedx-plugin.version>
     <dependency-plugin.version>3.9.0</dependency-plugin.version>
     <enforcer-plugin.version>3.6.2</enforcer-plugin.version>
     <extra-enforcer-rules.version>1.10.0</extra-enforcer-rules.version>
@@ -673,6 +674,35 @@
       </activation>
       <build>
         <directory>${project.basedir}/target/style</directory>
+      </build>
+    </profile>
+    <!-- Lists the libraries of the distribution in deploy/target/bom.json, for deploy/release/build. -->
+    <profile>
+      <id>sbom</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <version>${cyclonedx-plugin.version}</version>
+            <inherited>false</inherited>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>makeAggregateBom</goal>
+                </goals>
+                <configuration>
+                  <projectType>application</projectType>
+                  <excludeArtifactId>deploy,chaos-tests</excludeArtifactId>
+                  <includeProvidedScope>false</includeProvidedScope>
+                  <outputFormat>json</outputFormat>
+                  <outputDirectory>${project.basedir}/deploy/target</outputDirectory>
+                  <skipAttach>true</skipAttach>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
       </build>
     </profile>
     <!-- This profile runs everything except the style checks. -->

@@ -106,7 +106,7 @@ choose_postgresql() {
 # Prints the folder with initdb and pg_ctl of the newest PostgreSQL server that is installed, or of the one of this version.
 find_postgresql() {
     local bin version wanted=${1:-}
-    for bin in $(printf '%s\n' /usr/lib/postgresql/*/bin | sort -Vr) \
+    for bin in $(printf '%s\n' /usr/lib/postgresql/*/bin /usr/pgsql-*/bin | sort -Vr) \
         "$(pg_config --bindir 2>/dev/null || true)" "$(dirname "$(command -v initdb || echo /none/initdb)")"; do
         if [[ -x $bin/initdb && -x $bin/pg_ctl ]]; then
             version=$("$bin/postgres" --version | sed -n 's/^[^0-9]*\([0-9]*\).*/\1/p')
@@ -243,12 +243,17 @@ ensure() {
             vde-wirefilter) have wirefilter || missing+=(vde-wirefilter) packages+=(vde-wirefilter) ;;
             xfsprogs) have xfs_io || missing+=(xfsprogs) packages+=(xfsprogs) ;;
             systemd-container) have systemd-nspawn || missing+=(systemd-container) packages+=(systemd-container) ;;
+            apt-utils) have apt-ftparchive || missing+=(apt-utils) packages+=(apt-utils) ;;
+            createrepo-c) have createrepo_c || missing+=(createrepo-c) packages+=(createrepo-c) ;;
+            gnupg) { have gpg && have gpg-agent; } || missing+=(gnupg) packages+=(gnupg) ;;
+            rpm) { have rpmbuild && have rpmsign; } || missing+=(rpm) packages+=(rpm) ;;
+            dnf | jq) have "$tool" || missing+=("$tool") packages+=("$tool") ;;
             debootstrap) have debootstrap || missing+=(debootstrap) packages+=(debootstrap) ;;
             haproxy | keepalived | pgbouncer | prometheus | curl | docker-compose | pgbackrest | patchelf | shellcheck | tini) have "$tool" || missing+=("$tool") packages+=("$tool") ;;
             chromium) { have chromium && have chromedriver; } || missing+=(chromium) packages+=(chromium chromium-driver) ;;
             libfaketime) compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1' >/dev/null || missing+=(libfaketime) packages+=(libfaketime) ;;
             docker) { have docker && have dockerd; } || missing+=(docker) packages+=("docker.io (or another Docker engine)") ;;
-            *) die "invalid value \"$tool\" for ensure: expected one of jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, systemd-container, docker, docker-compose, haproxy, keepalived, pgbouncer, prometheus, chromium, curl, pgbackrest, libfaketime, patchelf, repmgr, shellcheck, tini, vde-switch, vde-wirefilter" ;;
+            *) die "invalid value \"$tool\" for ensure: expected one of jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, systemd-container, docker, docker-compose, haproxy, keepalived, pgbouncer, prometheus, chromium, curl, pgbackrest, libfaketime, patchelf, repmgr, shellcheck, tini, vde-switch, vde-wirefilter, apt-utils, createrepo-c, dnf, gnupg, jq, rpm" ;;
         esac
     done
     if ((${#missing[@]} == 0)); then
@@ -262,6 +267,7 @@ ensure() {
     for tool in "${missing[@]}"; do
         case $tool in
             maven | iproute2 | e2fsprogs | xfsprogs | debootstrap | systemd-container | curl | docker-compose | libfaketime | pgbackrest | patchelf | shellcheck | tini | repmgr | vde-*) apt_install "$tool" ;;
+            apt-utils | createrepo-c | dnf | gnupg | jq | rpm) apt_install "$tool" ;;
             *) "install_$tool" ;;
         esac
     done
