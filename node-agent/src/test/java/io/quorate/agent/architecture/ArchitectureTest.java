@@ -30,6 +30,7 @@ class ArchitectureTest {
             "io.quorate.agent.decision.sync",
             "io.quorate.agent.decision",
             "io.quorate.agent.decision.operator",
+            "io.quorate.agent.decision.source",
             "io.quorate.agent.postgres.format",
             "io.quorate.agent.disk",
             "io.quorate.agent.fencing",
@@ -79,6 +80,7 @@ class ArchitectureTest {
             "io.quorate.agent.routing",
             "io.quorate.agent.api",
             "io.quorate.agent.schedule",
+            "io.quorate.agent.source",
             "io.quorate.agent.access",
             "io.quorate.agent.bootstrap",
             "io.quorate.agent.http",
@@ -131,6 +133,7 @@ class ArchitectureTest {
                     "io.quorate.agent.detach",
                     "io.quorate.agent.reconcile",
                     "io.quorate.agent.settings",
+                    "io.quorate.agent.source",
                     "io.quorate.agent.upgrade..")))
             .should()
             .dependOnClassesThat(resideInAnyPackage("java.sql..", "javax.sql..", "org.postgresql.."));
@@ -163,6 +166,7 @@ class ArchitectureTest {
                     "io.quorate.agent.rpc",
                     "io.quorate.agent.schedule",
                     "io.quorate.agent.settings",
+                    "io.quorate.agent.source",
                     "io.quorate.agent.transport",
                     "io.quorate.agent.upgrade")))
             .should()

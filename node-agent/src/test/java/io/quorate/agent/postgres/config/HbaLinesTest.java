@@ -29,6 +29,14 @@ class HbaLinesTest {
     }
 
     @Test
+    void rules_from_another_host_are_usable_only_without_references_to_files() {
+        assertThat(HbaLines.selfContained("# a\r\n\r\nhost \"@a#b\"  all \\\r\n all md5 # c"))
+                .contains(List.of("host \"@a#b\" all all md5"));
+        assertThat(HbaLines.selfContained("host all ann,@staff all reject")).isEmpty();
+        assertThat(HbaLines.selfContained("include_dir hba.d")).isEmpty();
+    }
+
+    @Test
     void name_lists_and_included_files_are_expanded_in_place() throws IOException {
         write("staff", "ann, \"bob b\" # since May\n@more\r\n");
         write("more", "cleo\n");
