@@ -256,7 +256,7 @@ postgres:
 # that a majority of the voters has committed.
 lease:
   # After the primary's host is lost, writes resume after about this time. A shorter lease makes failover faster, but
-  # tolerates less delay from slow disks.
+  # tolerates less delay from slow disks. The default margin and renewal interval allow 5s to 250s.
   # Unit: duration (ms, s, min, h). Default: 6s.
   duration: 6s
   # How long before the end of the lease the holder stops accepting writes. The margin covers clock drift (0.1 %) and

@@ -16,7 +16,7 @@ public enum ProblemCode {
     NOT_INITIALIZED(
             ProblemSeverity.NO_PRIMARY,
             "the cluster has not been initialized",
-            Hint.of("start every configured agent with --bootstrap; the cluster is created when all of them run")),
+            Hint.of("join every configured node and start its agent; the cluster is created when all of them run")),
     NO_QUORUM(
             ProblemSeverity.NO_PRIMARY,
             "a majority of the voters is unreachable",

@@ -30,7 +30,7 @@ class LimitsTest {
 
     @Test
     void the_manual_lists_the_default_thresholds() throws IOException {
-        List<String> rows = Files.readAllLines(Path.of("../deploy/docs/monitor/monitoring.md"));
+        List<String> rows = Files.readAllLines(Path.of("../deploy/docs/reference/checks.md"));
         for (Check check : Check.values()) {
             String row = rows.stream()
                     .filter(line -> line.startsWith("| `" + check.word() + "` |"))

@@ -35,6 +35,9 @@ public final class ReferencePage {
     private final Path file;
     private String text;
 
+    /** Holds the generated part of an entry, and whether the page must add an explanation to it. */
+    public record Entry(String heading, String paragraph, boolean needsExplanation) {}
+
     ReferencePage(Path file) throws IOException {
         this.file = file;
         this.text = Files.readString(file);
@@ -72,6 +75,27 @@ public final class ReferencePage {
         return section(name, table(headings, complete));
     }
 
+    /**
+     * Replaces a section with entries that each have a heading, so that links and search results can lead to them. The
+     * first paragraph of an entry is generated, and any further text is kept from the page.
+     */
+    public ReferencePage entries(String name, List<Entry> entries) {
+        Map<String, String> written = new HashMap<>();
+        for (String entry : find(name).group(1).split("\n### ", -1)) {
+            String[] parts = entry.strip().split("\n\n", 3);
+            if (parts.length == 3) {
+                written.put(parts[0], parts[2]);
+            }
+        }
+        List<String> blocks = new ArrayList<>();
+        for (Entry entry : entries) {
+            String explanation = written.getOrDefault(entry.heading(), entry.needsExplanation() ? MISSING : "");
+            blocks.add(String.join("\n\n", "### " + entry.heading(), entry.paragraph(), explanation)
+                    .strip());
+        }
+        return section(name, String.join("\n\n", blocks));
+    }
+
     /** Formats a Markdown table. */
     public static String table(List<String> headings, List<List<String>> rows) {
         StringBuilder table = new StringBuilder(row(headings));
@@ -99,8 +123,8 @@ public final class ReferencePage {
     /** Fails if the page differs from the generated text, or if a row still needs its explanation. */
     public void check() throws IOException {
         checkFile(file, text);
-        assertThat(text.lines().filter(line -> line.endsWith("| " + MISSING + " |")))
-                .as("rows of %s that need an explanation in place of %s", file, MISSING)
+        assertThat(text.lines().filter(line -> line.equals(MISSING) || line.endsWith("| " + MISSING + " |")))
+                .as("rows or entries of %s that need an explanation in place of %s", file, MISSING)
                 .isEmpty();
     }
 

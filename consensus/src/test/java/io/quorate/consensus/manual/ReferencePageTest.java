@@ -52,4 +52,18 @@ class ReferencePageTest {
         assertThat(ReferencePage.sentence("run 'clusterctl reload' if the node's pg_hba.conf in /etc/x needs --yes"))
                 .isEqualTo("Run `clusterctl reload` if the node's `pg_hba.conf` in `/etc/x` needs `--yes`.");
     }
+
+    @Test
+    void an_entry_keeps_its_explanation_and_fails_without_one() throws IOException {
+        checkEntry("Written by hand.\n\nIn two paragraphs.");
+        assertThatThrownBy(() -> checkEntry("MISSING")).hasMessageContaining("need an explanation");
+    }
+
+    private void checkEntry(String explanation) throws IOException {
+        String page =
+                "<!-- generated: codes -->\n\n### a\n\nGenerated.\n\n" + explanation + "\n\n<!-- end: codes -->\n";
+        new ReferencePage(Files.writeString(directory.resolve("page.md"), page))
+                .entries("codes", List.of(new ReferencePage.Entry("a", "Generated.", true)))
+                .check();
+    }
 }

@@ -49,23 +49,22 @@ class CodeReferenceTest {
 
     @Test
     void every_problem_code_is_listed_with_its_severity_and_remedy() throws IOException {
-        Map<String, List<List<String>>> tables = new TreeMap<>();
+        Map<String, List<ReferencePage.Entry>> sections = new TreeMap<>();
         for (ProblemCode problem : ProblemCode.values()) {
-            List<String> row = new ArrayList<>(
-                    List.of(code(problem.id()), problem.harm().severity(), sentence(problem.summary())));
+            String text = "**" + sentence(problem.summary()) + "** Severity: "
+                    + problem.harm().severity() + ".";
             Hint hint = problem.hint(NODE);
-            if (!GENERAL_HINTS.contains(hint)) {
-                row.add(
-                        hint.commands().contains(hint.text())
-                                ? "Run " + code(hint.text()) + "."
-                                : sentence(hint.text()));
+            boolean isGeneral = GENERAL_HINTS.contains(hint);
+            if (!isGeneral) {
+                text += hint.commands().contains(hint.text())
+                        ? " Run " + code(hint.text()) + "."
+                        : " " + sentence(hint.text());
             }
-            tables.computeIfAbsent(SECTIONS.floorEntry(problem).getValue(), section -> new ArrayList<>())
-                    .add(row);
+            sections.computeIfAbsent(SECTIONS.floorEntry(problem).getValue(), section -> new ArrayList<>())
+                    .add(new ReferencePage.Entry(code(problem.id()), text, isGeneral));
         }
         ReferencePage page = ReferencePage.named("problem-codes.md");
-        tables.forEach(
-                (section, rows) -> page.table(section, List.of("Code", "Severity", "Meaning", "What to do"), rows));
+        sections.forEach(page::entries);
         page.table(
                         "operations",
                         List.of("Code", "The agent is"),

@@ -93,6 +93,9 @@ class ConfigurationReferenceTest {
             return "edit the file of that node, and reload its agent";
         } else if (ActiveSettings.isReloadable(path)) {
             return "reload the agent";
+        } else if (List.of(PeerSettings.RAFT, PeerSettings.API, PeerSettings.POSTGRES)
+                .contains(setting)) {
+            return "with [`clusterctl member move`](../operate/addresses.md#move-one-node)";
         } else if (path.startsWith(PEER)) {
             return "by removing and adding the member";
         } else if (path.startsWith("source.")) {

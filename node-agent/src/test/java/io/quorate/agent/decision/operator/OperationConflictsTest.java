@@ -42,7 +42,7 @@ final class OperationConflictsTest {
 
     @Test
     void the_manual_shows_the_table() throws IOException {
-        assertThat(Files.readString(Path.of("../deploy/docs/operate/operations.md")))
+        assertThat(Files.readString(Path.of("../deploy/docs/reference/conflicts.md")))
                 .contains(OperationConflicts.TABLE);
     }
 

@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Generates the names and values of the PostgreSQL parameters that Quorate sets. The page supplies the reasons. */
@@ -41,10 +42,11 @@ class ReservedParametersReferenceTest {
                 .table(
                         "reserved",
                         List.of("Parameter", "Value", "Reason"),
-                        reserved.stream()
-                                .sorted()
-                                .map(name -> List.of(code(name), Objects.requireNonNull(values.get(name), name)))
-                                .toList())
+                        rows(reserved.stream().filter(name -> !ListenerSettings.NAMES.contains(name)), values))
+                .table(
+                        "combined",
+                        List.of("Parameter", "The agent's value", "Reason"),
+                        rows(ListenerSettings.NAMES.stream(), values))
                 .table(
                         "defaults",
                         List.of("Parameter", "Default", "Purpose"),
@@ -94,5 +96,11 @@ class ReservedParametersReferenceTest {
                 .forEach(line -> values.put(line.group(1), line.group(2).isEmpty() ? "empty" : code(line.group(2))));
         values.putAll(VARIABLE);
         return values;
+    }
+
+    private static List<List<String>> rows(Stream<String> names, Map<String, String> values) {
+        return names.sorted()
+                .map(name -> List.of(code(name), Objects.requireNonNull(values.get(name), name)))
+                .toList();
     }
 }
