@@ -131,7 +131,8 @@ public final class UnmetConditions {
 
     /** Reports standbys that stream old WAL. They also reconnect at the end of every earlier timeline. */
     private Stream<String> standbysBehind() {
-        Optional<Integer> timeline = status.getStandby().hasUpstream()
+        Optional<Integer> timeline = SourceStatus.isFollowing(status)
+                        && status.getStandby().hasUpstream()
                 ? Optional.of(status.getStandby().getUpstream().getPosition().getTimeline())
                 : members.stream().filter(this::isPrimary).findFirst().flatMap(MemberView::timeline);
         Stream<String> onEarlierTimeline = members.stream()

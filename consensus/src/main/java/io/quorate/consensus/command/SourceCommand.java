@@ -30,7 +30,7 @@ public sealed interface SourceCommand extends ClusterCommand.Standby {
      */
     record Follow(Epoch lastEpoch, Source source, boolean sourceHasPrimary) implements SourceCommand {}
 
-    /** Records the source host from which the nodes stream. */
+    /** Records the source host from which the nodes stream, or which can take over in a demotion. */
     record Report(Epoch lastEpoch, long systemIdentifier, SourceServer server) implements SourceCommand {}
 
     /**

@@ -370,13 +370,29 @@ public record ClusterState(
         return standby.isPresent() && standby.get().phase() == StandbyCluster.Phase.DEMOTING;
     }
 
+    /** Returns true if the primary is to shut down for a demotion now, because a source host can continue without it. */
+    public boolean isDemotionReady() {
+        return isDemoting()
+                && standby.flatMap(StandbyCluster::upstream)
+                        .filter(this::canTakeOver)
+                        .isPresent();
+    }
+
+    /** Returns true if the source host needs no rewind, which is impossible once this cluster's primary has stopped. */
+    public boolean canTakeOver(SourceServer server) {
+        return server.isPrimary()
+                || primary()
+                        .map(Promotion::timeline)
+                        .equals(Optional.of(server.position().timeline()));
+    }
+
     public boolean hasHadLease() {
         return !(isFollowing() ? standby.orElseThrow().since() : lastEpoch).equals(Epoch.NONE);
     }
 
     /** Returns the source host from which the nodes of a standby cluster stream. */
     public Optional<SourceServer> sourceServer() {
-        return standby.flatMap(StandbyCluster::upstream);
+        return isFollowing() ? standby.flatMap(StandbyCluster::upstream) : Optional.empty();
     }
 
     /** Returns what the standbys follow: the {@link #primary}, or the source's timeline with {@link Source#NODE} as its holder. */

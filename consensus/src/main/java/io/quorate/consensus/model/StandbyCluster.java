@@ -7,7 +7,8 @@ import java.util.Optional;
  *
  * @param since the promotions up to this epoch say nothing about the current WAL, because the source has chosen timelines
  *     after them
- * @param upstream the host from which the nodes stream. Each new host or timeline begins an epoch without a lease holder
+ * @param upstream the host from which the nodes stream. Each new host or timeline begins an epoch without a lease holder.
+ *     During a demotion, the host that can take over
  * @param demotedAt the start of the shutdown checkpoint with which the cluster was demoted to follow these hosts, until one of
  *     them has responded as a primary
  */

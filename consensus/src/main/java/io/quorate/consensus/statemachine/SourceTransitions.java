@@ -67,7 +67,7 @@ final class SourceTransitions {
                                     .map(former -> new StandbyCluster(Phase.PROMOTED, Source.NONE, former.since())))
                             .build());
         }
-        if (!state.isFollowing()) {
+        if (!state.isFollowing() && !(state.isDemoting() && command instanceof SourceCommand.Report)) {
             return Transition.rejected(state, Code.LEASE_IS_HELD, "this is not a standby cluster");
         }
         return command instanceof SourceCommand.Report report
@@ -130,6 +130,12 @@ final class SourceTransitions {
                 .isPresent()) {
             return Transition.rejected(
                     state, Code.SYSTEM_IDENTIFIER_DIFFERS, server.address() + " has another system identifier");
+        }
+        if (state.isDemoting()) {
+            return Transition.applied(state.change()
+                    .standby(Optional.of(new StandbyCluster(
+                            Phase.DEMOTING, standby.source(), standby.since(), Optional.of(server), Optional.empty())))
+                    .build());
         }
         if (standby.upstream()
                 .filter(known -> known.position().timeline().isAfter(timeline))

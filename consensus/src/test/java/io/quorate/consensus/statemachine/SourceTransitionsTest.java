@@ -26,6 +26,7 @@ import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Source;
+import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.util.List;
 import java.util.Optional;
@@ -75,6 +76,19 @@ class SourceTransitionsTest {
         assertThat(demoted.isFollowing()).isTrue();
         assertThat(demoted.sync()).isEmpty();
         assertThat(checkpoint(demoted)).contains(END);
+    }
+
+    @Test
+    void the_primary_keeps_running_until_a_source_host_is_on_its_current_timeline_or_writable() {
+        ClusterState ready = reported(demoting, false, 2);
+        ClusterState restarted = applied(
+                ready,
+                new ClusterCommand.ReserveTimeline(NODE_A, EPOCH, new Timeline(3)),
+                new ClusterCommand.ReportPromoted(NODE_A, EPOCH, new Timeline(3), END.timeline(), END.lsn()));
+        assertThat(List.of(demoting, restarted)).noneMatch(ClusterState::isDemotionReady);
+        assertThat(List.of(ready, reported(restarted, false, 3), reported(restarted, true, 1)))
+                .allMatch(
+                        state -> state.isDemotionReady() && state.sourceServer().isEmpty());
     }
 
     @Test

@@ -45,8 +45,8 @@ public enum Fact {
             (view, sync) -> FactEvaluation.isBeingDetached(view)),
     DEMOTING(
             Scope.ENDING_HOLDER,
-            "the cluster is being demoted to a standby cluster",
-            (view, sync) -> view.state().isDemoting()),
+            "the cluster is being demoted to a standby cluster, and a source host can take over",
+            (view, sync) -> view.state().isDemotionReady()),
     RELEASED(
             Scope.ENDED_CLUSTER,
             "the cluster has been detached",

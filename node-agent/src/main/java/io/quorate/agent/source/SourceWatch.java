@@ -92,7 +92,8 @@ final class SourceWatch implements AutoCloseable {
             SourceSurvey survey =
                     new SourceSurvey(view, hosts.ask(state.members().values(), isSearching));
             boolean areStandbysKnown = isSearching;
-            isSearching = state.isFollowing() && survey.problem().isPresent();
+            isSearching = state.isDemoting()
+                    || (state.isFollowing() && survey.problem().isPresent());
             context.problems().report(TOPIC, survey.problem().stream().toList());
             survey.report()
                     .filter(command -> areStandbysKnown || !isSearching)
@@ -127,6 +128,7 @@ final class SourceWatch implements AutoCloseable {
     private void record(ClusterState before, SourceCommand.Report command) {
         SourceServer server = command.server();
         if (proposals.propose(command, INTERVAL).join().isApplied()
+                && before.isFollowing()
                 && before.sourceServer().filter(server::isSameStream).isEmpty()) {
             journal.note(Note.of(
                     before.lastEpoch().next(),

@@ -87,7 +87,7 @@ final class Disk {
     void shutDown(boolean asPrimary) {
         shutDownAt = Optional.of(wal.end());
         wasPrimary = asPrimary;
-        wal = asPrimary ? wal.with(0, epoch.number()) : wal;
+        wal = asPrimary ? wal.withShutdown(epoch.number()) : wal;
         flush();
         previousShutdown = lastShutdown;
         lastShutdown = Optional.of(snapshot());

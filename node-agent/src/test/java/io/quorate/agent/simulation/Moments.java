@@ -4,6 +4,7 @@ import io.quorate.consensus.command.ActivatePolicy;
 import io.quorate.consensus.command.ChangePolicy;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.DoubtLease;
+import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
@@ -47,13 +48,13 @@ final class Moments implements Invariant {
 
     @Override
     public void committed(ClusterCommand command) {
-        if (command instanceof ClusterCommand.GrantLease) {
+        if (command instanceof ClusterCommand.GrantLease || command instanceof SourceCommand.Promote) {
             listener.accept(Moment.GRANT);
         } else if (command instanceof ClusterCommand.ExpireLease) {
             listener.accept(Moment.EXPIRY);
         } else if (command instanceof DoubtLease) {
             listener.accept(Moment.DOUBT);
-        } else if (command instanceof ClusterCommand.ReleaseLease) {
+        } else if (command instanceof ClusterCommand.ReleaseLease || command instanceof SourceCommand.Follow) {
             listener.accept(Moment.RELEASE);
         } else if (command instanceof ClusterCommand.RenewLease) {
             listener.accept(Moment.RENEWAL);

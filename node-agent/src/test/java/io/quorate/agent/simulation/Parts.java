@@ -1,11 +1,13 @@
 package io.quorate.agent.simulation;
 
+import io.quorate.agent.decision.source.SourceHost;
 import io.quorate.agent.decision.sync.SynchronizedSlots;
 import io.quorate.agent.fencing.LeaseGuard;
 import io.quorate.agent.loop.StatusSink;
 import io.quorate.agent.os.BootClock;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.consensus.command.ClusterCommand;
+import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.command.Transition;
 import io.quorate.consensus.log.Proposals;
 import io.quorate.consensus.model.ClusterState;
@@ -312,5 +314,14 @@ interface Parts {
 
     default boolean hasSites() {
         return false;
+    }
+
+    /** Returns what an agent sees of a source host. */
+    default SourceHost sourceHost(SourceHost.Known real, World asking) {
+        return real;
+    }
+
+    default SourceCommand proposed(SourceCommand real, World world) {
+        return real;
     }
 }

@@ -46,7 +46,13 @@ class SeededBugsIT {
     @ParameterizedTest
     @EnumSource
     void detects_an_injected_bug_in_the_wait_of_logical_consumers(ConsumerBug bug) {
-        assertDetected(bug, bug.symptom(), seed -> SimulationRun.of(seed, bug));
+        assertDetected(bug, bug.symptom(), seed -> SimulationRun.of(seed, bug).violation());
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void detects_an_injected_bug_in_a_standby_cluster(StandbyClusterBug bug) {
+        assertDetected(bug, bug.symptom, seed -> new StandbyClusterRun(seed, bug).run());
     }
 
     private static void assertDetected(Parts bug) {
@@ -54,12 +60,13 @@ class SeededBugsIT {
     }
 
     private static void assertDetected(Parts bug, String symptom) {
-        assertDetected(bug, symptom, seed -> SimulationRun.withoutConsumer(seed, bug));
+        assertDetected(
+                bug, symptom, seed -> SimulationRun.withoutConsumer(seed, bug).violation());
     }
 
-    private static void assertDetected(Parts bug, String symptom, LongFunction<SimulationRun.Result> run) {
+    private static void assertDetected(Parts bug, String symptom, LongFunction<Optional<String>> run) {
         for (long seed = 1; seed <= MAX_SEEDS; seed++) {
-            Optional<String> violation = run.apply(seed).violation().filter(text -> text.contains(symptom));
+            Optional<String> violation = run.apply(seed).filter(text -> text.contains(symptom));
             if (violation.isPresent()) {
                 System.out.printf(
                         "%-40s seed %d: %s%n",

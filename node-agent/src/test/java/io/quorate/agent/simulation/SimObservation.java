@@ -6,6 +6,7 @@ import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.StandbyProgress;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Source;
 import io.quorate.consensus.model.WalPosition;
 import java.util.List;
 import java.util.Optional;
@@ -30,7 +31,7 @@ final class SimObservation {
                 disk.incarnation,
                 position(server, answers),
                 isStandby ? Optional.of(Wal.lsn(server.replayed())) : Optional.empty(),
-                isSilent ? NOT_KNOWN : receiver(server, isStandby),
+                isSilent ? NOT_KNOWN : receiver(server, world, isStandby),
                 isStandby && server.hasReplayedAll(),
                 answers ? disk.epoch : Epoch.NONE,
                 isPrimary ? replication(server, world) : Replication.NONE,
@@ -49,9 +50,12 @@ final class SimObservation {
         return server.disk.shutDownAt.filter(end -> server.disk.wasPrimary);
     }
 
-    private static ReceiverState receiver(SimPostgres server, boolean isStandby) {
+    private static ReceiverState receiver(SimPostgres server, World world, boolean isStandby) {
         return isStandby
-                ? new ReceiverState(server.upstream(), server.isStreaming(), server.isStreaming())
+                ? new ReceiverState(
+                        server.upstream().map(node -> world.isRemote(node) ? Source.NODE : node),
+                        server.isStreaming(),
+                        server.isStreaming())
                 : ReceiverState.STOPPED;
     }
 

@@ -4,8 +4,10 @@ import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.StandbyCluster;
 import io.quorate.consensus.model.SyncSet;
 import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +43,7 @@ final class SimPostgres {
     private Optional<Epoch> tag = Optional.empty();
     private Optional<WalStream> stream = Optional.empty();
     private int replayed;
+    private Optional<WalPosition> demotedAt = Optional.empty();
 
     // State of a primary.
     private SyncSet waitsFor = SyncSet.BLOCKED;
@@ -190,6 +193,7 @@ final class SimPostgres {
         disk.shutDown(process == ServerProcess.PRIMARY);
         if (process == ServerProcess.PRIMARY) {
             world.others(node).forEach(standby -> standby.receiveLast(this));
+            world.remote().forEach(standby -> standby.receiveLast(this));
             world.check().restartStepCompleted(Moment.SHUTDOWN);
         }
         kill();
@@ -285,7 +289,13 @@ final class SimPostgres {
         stream = Optional.empty();
     }
 
+    /** Returns the setting {@code quorate.demotion}, which is written and removed together with the upstream. */
+    Optional<WalPosition> demotedAt() {
+        return upstream.flatMap(any -> demotedAt);
+    }
+
     void follow(NodeId primary, Epoch epoch, Optional<Epoch> name) {
+        demotedAt = world.host(node).raft().applied().state().standby().flatMap(StandbyCluster::demotedAt);
         boolean isAlreadyFollowing =
                 upstream.equals(Optional.of(primary)) && tag.equals(name) && disk.epoch.equals(epoch);
         if (!isAlreadyFollowing) {
@@ -356,7 +366,8 @@ final class SimPostgres {
 
     private boolean canStream(SimPostgres primary) {
         boolean isCascading = primary.process == ServerProcess.IN_RECOVERY
-                && world.layout().placementOf(node).upstream().equals(upstream);
+                && (world.isRemote(primary.node)
+                        || world.layout().placementOf(node).upstream().equals(upstream));
         return (primary.process == ServerProcess.PRIMARY || isCascading)
                 && primary.simProcess.isRunning()
                 && world.network().isOpenBothWays(node, primary.node)

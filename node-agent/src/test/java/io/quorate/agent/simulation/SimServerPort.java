@@ -136,14 +136,17 @@ public final class SimServerPort implements PostgresServer {
     @Override
     public ActionResult<Void> follow(Upstream upstream, Duration deadline) {
         return inRecovery("follow", () -> {
-            if (server.upstream().equals(Optional.of(upstream.node())) && disk.epoch.equals(upstream.epoch())) {
+            if (server.upstream().equals(Optional.of(serverOf(upstream))) && disk.epoch.equals(upstream.epoch())) {
                 disk.promise = disk.promise.readableAs(upstream.epoch());
             }
             if (!disk.promise.allows(upstream)) {
                 return ActionResult.failed("follow: epoch " + disk.promise + " was promised");
             }
             world.walLoss().rejoins(server, "follows");
-            server.follow(upstream.node(), upstream.epoch(), Optional.of(upstream.epoch()));
+            server.follow(
+                    serverOf(upstream),
+                    upstream.epoch(),
+                    Optional.of(upstream.epoch()).filter(name -> !upstream.isSource()));
             server.admitClients();
             return ActionResult.done();
         });
@@ -328,7 +331,7 @@ public final class SimServerPort implements PostgresServer {
         ActionResult<Void> done = isFit ? stopped() : copy(from, "rewind", 200, 1200);
         if (done instanceof ActionResult.Done<Void>) {
             server.start();
-            server.follow(from.node(), from.epoch(), Optional.empty());
+            server.follow(serverOf(from), from.epoch(), Optional.empty());
         }
         return done;
     }
@@ -362,10 +365,14 @@ public final class SimServerPort implements PostgresServer {
         return ActionResult.done();
     }
 
+    private static NodeId serverOf(Upstream upstream) {
+        return upstream.isSource() ? new NodeId(upstream.host()) : upstream.node();
+    }
+
     private Optional<SimPostgres> source(Upstream from) {
-        return world.postgres(from.node())
+        return world.postgres(serverOf(from))
                 .filter(SimPostgres::takesWrites)
-                .filter(source -> world.network().isOpenBothWays(server.node, from.node()));
+                .filter(source -> world.network().isOpenBothWays(server.node, source.node));
     }
 
     @Override

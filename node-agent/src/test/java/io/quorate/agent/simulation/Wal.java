@@ -6,6 +6,7 @@ import io.quorate.consensus.model.WalPosition;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +25,7 @@ final class Wal {
     private final int length;
     private final long write;
     private final long epoch;
+    private boolean isShutdown;
 
     private Wal(@Nullable Wal before, Timeline timeline, int length, long write, long epoch) {
         this.before = before;
@@ -45,6 +47,18 @@ final class Wal {
     /** Returns this WAL with an end-of-recovery record, which starts the new timeline. */
     Wal promotedTo(Timeline next, long epoch) {
         return new Wal(this, next, length + 1, 0, epoch);
+    }
+
+    /** Returns this WAL with a shutdown checkpoint. */
+    Wal withShutdown(long epoch) {
+        Wal next = with(0, epoch);
+        next.isShutdown = true;
+        return next;
+    }
+
+    /** Returns the start of the last record if that is a shutdown checkpoint. */
+    Optional<WalPosition> shutdownCheckpoint() {
+        return Optional.ofNullable(before).filter(any -> isShutdown).map(Wal::end);
     }
 
     int length() {

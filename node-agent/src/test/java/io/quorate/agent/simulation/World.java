@@ -8,6 +8,7 @@ import io.quorate.consensus.model.Layout;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.MemberKind;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Source;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -22,7 +23,7 @@ import java.util.stream.Collectors;
 final class World {
     private static final double DRIFT = 0.0009;
 
-    private final Events events = new Events();
+    private final Events events;
     private final Dice dice;
     private final Network network;
     private final RaftGroup raft;
@@ -42,6 +43,7 @@ final class World {
     private long number = 1;
     private final Machines machines;
     private boolean areErrorsOn;
+    private List<SimPostgres> remote = List.of();
     private Consumer<String> listener = line -> {};
 
     World(long seed, ClusterProfile sort, Parts parts) {
@@ -50,16 +52,22 @@ final class World {
 
     /** Creates a cluster whose members are changed by the given function, for example to give them sites. */
     World(long seed, ClusterProfile sort, Parts parts, UnaryOperator<Member> placing) {
+        this(seed, sort, parts, placing, Optional.empty());
+    }
+
+    /** Creates a standby cluster if a source is given. Both clusters then share the time and the network. */
+    World(long seed, ClusterProfile sort, Parts parts, UnaryOperator<Member> placing, Optional<World> source) {
+        this.events = source.map(World::events).orElseGet(Events::new);
         this.dice = new Dice(seed);
         this.parts = parts;
         this.machines = sort.machines();
-        this.network = new Network(events, dice.split());
+        this.network = source.isPresent() ? source.get().network : new Network(events, dice.split());
         this.raft = new RaftGroup(events, network, dice.split(), parts);
         this.check = new Checks(this);
         raft.onCommit(check::committed);
         List<Member> members = new ArrayList<>();
         for (int i = 0; i < sort.nodes(); i++) {
-            NodeId id = new NodeId("n" + (i + 1));
+            NodeId id = new NodeId((source.isPresent() ? "s" : "n") + (i + 1));
             boolean isLast = i == sort.nodes() - 1;
             MemberKind kind = isLast && sort.hasWitness() ? MemberKind.WITNESS : MemberKind.DATA;
             members.add(placing.apply(new Member(
@@ -70,7 +78,7 @@ final class World {
                 .filter(member -> !member.isVoter())
                 .map(Member::id)
                 .collect(Collectors.toSet()));
-        this.bootstrapCommand = new FoundCluster("simulated", members, sort.settings());
+        this.bootstrapCommand = new FoundCluster("simulated", members, sort.settings(), source.map(World::asSource));
         for (Member member : members) {
             double rate = 1 + dice.between(-DRIFT, DRIFT) / 2;
             hosts.add(new Host(member, this, dice.split(), rate));
@@ -79,6 +87,37 @@ final class World {
             byName.put(host.id(), host);
             others.put(host.id(), serversExcept(host));
         }
+        source.ifPresent(other -> {
+            remote = other.servers();
+            other.remote = servers();
+        });
+    }
+
+    List<SimPostgres> servers() {
+        return hosts.stream()
+                .filter(host -> !host.isWitness())
+                .map(Host::postgres)
+                .toList();
+    }
+
+    /** Returns the servers of the other cluster, if there is one. */
+    List<SimPostgres> remote() {
+        return remote;
+    }
+
+    boolean isRemote(NodeId node) {
+        return !remote.isEmpty() && !byName.containsKey(node);
+    }
+
+    Source asSource() {
+        return new Source(
+                bootstrapCommand.members().stream()
+                        .filter(Member::isData)
+                        .map(Member::postgresAddress)
+                        .toList(),
+                false,
+                "",
+                "");
     }
 
     private List<SimPostgres> serversExcept(Host one) {
@@ -163,7 +202,11 @@ final class World {
     }
 
     Optional<SimPostgres> postgres(NodeId node) {
-        return Optional.ofNullable(byName.get(node)).map(Host::postgres);
+        return Optional.ofNullable(byName.get(node))
+                .map(Host::postgres)
+                .or(() -> remote.stream()
+                        .filter(server -> server.node.equals(node))
+                        .findFirst());
     }
 
     /** Returns the servers of all other data nodes. */

@@ -37,7 +37,8 @@ public final class SourceStatus {
 
     /** Returns the address of the source host from which the nodes stream. */
     public static Optional<String> upstream(ClusterStatus status) {
-        return Optional.of(status.getStandby().getUpstream().getAddress()).filter(address -> !address.isEmpty());
+        return Optional.of(status.getStandby().getUpstream().getAddress())
+                .filter(address -> isFollowing(status) && !address.isEmpty());
     }
 
     /** Returns how many bytes of the source's WAL no voting node has received. It is unknown while the source is unavailable. */

@@ -95,7 +95,13 @@ final class ClusterProblems {
     private static Stream<Finding> source(ClusterView view, AnswerSource source) {
         ProblemCode code = view.state().isFollowing() ? ProblemCode.SOURCE_UNAVAILABLE : ProblemCode.SOURCE_IS_PRIMARY;
         return Stream.concat(
-                when(ProblemCode.DEMOTING, view.state().isDemoting(), "the cluster is being demoted"),
+                when(
+                        ProblemCode.DEMOTING,
+                        view.state().isDemoting(),
+                        "the cluster is being demoted"
+                                + (view.state().isDemotionReady()
+                                        ? ""
+                                        : ", and waits for a source host on the primary's timeline")),
                 view.state().members().keySet().stream()
                         .flatMap(node -> view.fresh(node).stream())
                         .flatMap(status -> status.remarks().problems().stream()

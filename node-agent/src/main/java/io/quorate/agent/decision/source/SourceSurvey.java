@@ -85,6 +85,11 @@ public record SourceSurvey(ClusterView view, List<SourceHost> hosts) {
     /** Returns the update of the upstream, if one is due. Without a primary, a standby of the source supplies the last WAL. */
     public Optional<SourceCommand.Report> report() {
         ClusterState state = view.state();
+        if (state.isDemoting()) {
+            return known().filter(host -> !state.isDemotionReady() && state.canTakeOver(host.server()))
+                    .findFirst()
+                    .map(this::reportOf);
+        }
         return primary()
                 .filter(this::isCurrent)
                 .or(() -> mostAdvanced()
@@ -95,7 +100,11 @@ public record SourceSurvey(ClusterView view, List<SourceHost> hosts) {
                 .or(() -> known().filter(host -> isRecorded(host) && isCurrent(host))
                         .findFirst())
                 .filter(host -> state.isFollowing() && !state.sourceServer().equals(Optional.of(host.server())))
-                .map(host -> new SourceCommand.Report(state.lastEpoch(), host.systemIdentifier(), host.server()));
+                .map(this::reportOf);
+    }
+
+    private SourceCommand.Report reportOf(Known host) {
+        return new SourceCommand.Report(view.state().lastEpoch(), host.systemIdentifier(), host.server());
     }
 
     /** Returns true if the host has a later timeline than the recorded one, or WAL that a member lacks. */
