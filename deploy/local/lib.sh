@@ -204,6 +204,8 @@ install_docker() {
 # With a font: without one no text has a size.
 install_chromium() { apt_install chromium chromium-driver fonts-dejavu-core; }
 
+install_mkdocs() { apt_install mkdocs mkdocs-material; }
+
 install_haproxy() { install_unstarted haproxy; }
 install_keepalived() { install_unstarted keepalived; }
 install_pgbouncer() { install_unstarted pgbouncer; }
@@ -251,9 +253,10 @@ ensure() {
             debootstrap) have debootstrap || missing+=(debootstrap) packages+=(debootstrap) ;;
             haproxy | keepalived | pgbouncer | prometheus | curl | docker-compose | pgbackrest | patchelf | shellcheck | tini) have "$tool" || missing+=("$tool") packages+=("$tool") ;;
             chromium) { have chromium && have chromedriver; } || missing+=(chromium) packages+=(chromium chromium-driver) ;;
+            mkdocs) { have mkdocs && [[ $(mkdocs build --help) == *material* ]]; } || missing+=(mkdocs) packages+=(mkdocs mkdocs-material) ;;
             libfaketime) compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1' >/dev/null || missing+=(libfaketime) packages+=(libfaketime) ;;
             docker) { have docker && have dockerd; } || missing+=(docker) packages+=("docker.io (or another Docker engine)") ;;
-            *) die "invalid value \"$tool\" for ensure: expected one of jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, systemd-container, docker, docker-compose, haproxy, keepalived, pgbouncer, prometheus, chromium, curl, pgbackrest, libfaketime, patchelf, repmgr, shellcheck, tini, vde-switch, vde-wirefilter, apt-utils, createrepo-c, dnf, gnupg, jq, rpm" ;;
+            *) die "invalid value \"$tool\" for ensure: expected one of jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, systemd-container, docker, docker-compose, haproxy, keepalived, pgbouncer, prometheus, chromium, mkdocs, curl, pgbackrest, libfaketime, patchelf, repmgr, shellcheck, tini, vde-switch, vde-wirefilter, apt-utils, createrepo-c, dnf, gnupg, jq, rpm" ;;
         esac
     done
     if ((${#missing[@]} == 0)); then
