@@ -93,6 +93,7 @@ parts_by_subject() {
     prepare='ensure chromium mkdocs' slow_part "the manual" ManualPagesIT,ManualSiteIT
     for_backup_subjects slow_part
     needs_root=yes test_part "Debian 13 hosts under systemd" deploy '*SystemdIT'
+    needs_root=yes test_part "the Ansible role" deploy AnsibleIT
 }
 
 # Calls a function with each subject that uses pgBackRest or the WAL archive, and with its test classes.

@@ -50,6 +50,15 @@
       <directoryMode>0755</directoryMode>
     </fileSet>
     <fileSet>
+      <directory>ansible</directory>
+      <outputDirectory>share/ansible</outputDirectory>
+      <includes>
+        <include>**/*.yml</include>
+      </includes>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
       <directory>monitoring</directory>
       <outputDirectory>share/monitoring</outputDirectory>
       <fileMode>0644</fileMode>

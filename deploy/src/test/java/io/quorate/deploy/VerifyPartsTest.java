@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests which parts {@code verify --all} runs. Maven, git and their inputs are stubs. */
 class VerifyPartsTest {
     /** The number of parts that run without being requested. */
-    private static final int PARTS = 72;
+    private static final int PARTS = 73;
 
     /** Matches the annotations that keep a test out of {@code .ci/run}. */
     private static final Pattern NOT_ON_EVERY_CHANGE =
@@ -69,6 +69,7 @@ class VerifyPartsTest {
         assertThat(ran.get(0)).isEqualTo("-B -ntp -Dincluded.integration-tests=quick -o verify");
         assertThat(ran).anyMatch(line -> line.contains(" -Dit.test=PageCostIT "));
         assertThat(ran).anyMatch(line -> line.contains(" -Dit.test=*SystemdIT "));
+        assertThat(ran).anyMatch(line -> line.contains(" -Dit.test=AnsibleIT "));
         assertThat(ran).anyMatch(line -> line.contains("-pl node-agent") && line.contains("-Dpostgres.version=18"));
 
         CommandRun again = runAll("");

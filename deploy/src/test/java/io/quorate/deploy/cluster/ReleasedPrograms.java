@@ -27,7 +27,22 @@ final class ReleasedPrograms {
         if (supplied != null) {
             return Path.of(supplied);
         }
-        Path sources = Files.createDirectories(folder.resolve(commit));
+        return build(commit, Files.createDirectories(folder.resolve(commit)), "-Djdeb.skip");
+    }
+
+    /**
+     * Builds the Debian packages and returns their directory. {@code -Dquorate.released.COMMIT.packages=PATH} supplies
+     * a directory with packages that were built earlier.
+     */
+    static Path buildPackages(String commit, Path folder) throws IOException {
+        String supplied = System.getProperty("quorate.released." + commit + ".packages");
+        return supplied != null
+                ? Path.of(supplied)
+                : build(commit, Files.createDirectories(folder.resolve(commit + "-packages")), "")
+                        .resolveSibling("deploy/target");
+    }
+
+    private static Path build(String commit, Path sources, String options) {
         Path archive = sources.resolve(ARCHIVE);
         if (Files.exists(archive)) {
             return archive;
@@ -41,7 +56,8 @@ final class ReleasedPrograms {
                 "JAVA_HOME", requireNonNull(System.getProperty("java.home")));
         // Maven may have to download libraries that only the earlier version uses.
         String build = "git -c safe.directory='*' -C '" + checkout + "' archive " + commit + " | tar x && mvn -q"
-                + " --threads 2 -DskipTests -Djdeb.skip -pl deploy -am package && mv deploy/target/quorate-*.tar.gz "
+                + " --threads 2 -DskipTests " + options
+                + " -pl deploy -am package && mv deploy/target/quorate-*.tar.gz "
                 + ARCHIVE;
         ProgramRun run = ProgramRun.of(
                 environment,

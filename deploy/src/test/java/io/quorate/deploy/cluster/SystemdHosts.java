@@ -31,12 +31,18 @@ final class SystemdHosts implements AutoCloseable {
         this.directory = directory;
     }
 
-    /** Installs Quorate, PostgreSQL and the given Debian packages on the hosts, and boots them. */
-    static SystemdHosts start(String... packages) throws IOException {
+    /** Prepares the directory only. The caller creates and boots the hosts with {@link #control}. */
+    static SystemdHosts empty() throws IOException {
         Path directory = Files.createTempDirectory("systemd-hosts");
         Leftovers.add(directory);
         SystemdHosts hosts = new SystemdHosts(directory);
         Leftovers.add(hosts.removal);
+        return hosts;
+    }
+
+    /** Installs Quorate, PostgreSQL and the given Debian packages on the hosts, and boots them. */
+    static SystemdHosts start(String... packages) throws IOException {
+        SystemdHosts hosts = empty();
         hosts.control("create", "db1");
         Path target = LocalCluster.SCRIPTS.resolveSibling("target");
         for (String name : List.of("quorate-agent", "clusterctl")) {
@@ -60,6 +66,11 @@ final class SystemdHosts implements AutoCloseable {
     /** Runs a bash script as root. The script stops at the first command that fails. */
     ProgramRun run(String host, String script) {
         return invoke(TIMEOUT, "run", host, script);
+    }
+
+    /** Works like {@link #run} for a script that sets up several hosts. */
+    ProgramRun runSetup(String host, String script) {
+        return invoke(SETUP_TIMEOUT, "run", host, script);
     }
 
     /** Runs a script that must succeed, and returns its standard output without surrounding white space. */

@@ -1,0 +1,11 @@
+---
+# meta/argument_specs.yml describes the variables.
+quorate_group: "{{ quorate_cluster }}"
+quorate_node: "{{ inventory_hostname_short }}"
+quorate_address: "{{ inventory_hostname }}"
+quorate_witness: false
+quorate_init_options: []
+quorate_node_options: []
+quorate_member_options: []
+quorate_backup_options: []
+quorate_timeout: 10min

@@ -1,0 +1,38 @@
+---
+# The role does not use run_once, so that one play can manage several clusters.
+- name: Manage the cluster, and stop at the first failure on any host
+  any_errors_fatal: true
+  block:
+    - name: Inspect the hosts
+      ansible.builtin.import_tasks: inspect.yml
+      tags: quorate_packages
+
+    - name: Install the packages
+      ansible.builtin.import_tasks: install.yml
+      tags: quorate_packages
+
+    - name: Create the cluster
+      ansible.builtin.include_tasks: bootstrap.yml
+      when: not ansible_check_mode and quorate_members | length == 0
+
+    - name: Start the agents of the existing nodes
+      ansible.builtin.import_tasks: start.yml
+      when: quorate_members | length > 0 and quorate_self.state in ['member', 'prepared']
+
+    - name: Add the new nodes, one at a time
+      ansible.builtin.include_tasks:
+        file: add.yml
+        apply:
+          when: inventory_hostname == quorate_joining
+      loop: "{{ quorate_nodes | selectattr('state', 'in', ['new', 'lost']) | map(attribute='host') | list }}"
+      loop_control:
+        loop_var: quorate_joining
+      when: not ansible_check_mode and quorate_members | length > 0 and quorate_self.state in ['new', 'lost']
+
+    - name: Upgrade the agents
+      ansible.builtin.include_tasks: upgrade.yml
+      when: not ansible_check_mode and inventory_hostname == quorate_contact
+
+    - name: Set up backups
+      ansible.builtin.include_tasks: backup.yml
+      when: not ansible_check_mode and inventory_hostname == quorate_contact and quorate_backup_options | length > 0
