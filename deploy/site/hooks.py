@@ -29,7 +29,7 @@ def on_page_markdown(markdown, page, **_):
 
     markdown = re.sub(r"\[([^\[\]]*)\]\((\.\.[^)]*)\)", unlink_source_file, markdown)
     # Python-Markdown continues a numbered item only if the text is indented by four spaces.
-    return re.sub(r"(?m)^\d\. .*\n(?:\n|   .*\n)+", lambda item: item[0].replace("\n   ", "\n    ") + "\n", markdown)
+    return re.sub(r"(?m)^\d\. .*\n(?:\n|   .*\n)+", lambda item: item[0].replace("\n   ", "\n    ").rstrip() + "\n\n", markdown)
 
 
 def on_post_page(html, page, **_):
@@ -63,6 +63,10 @@ var __search = {{index: Promise.resolve(__index)}};
 window.Worker = class extends Worker {{
   constructor() {{
     super(URL.createObjectURL(new Blob([{json.dumps(worker.read_text("utf-8"))}])));
+  }}
+  // The theme treats each word of a query as a prefix, so an article would match "agent" and "and".
+  postMessage({{type, data}}) {{
+    super.postMessage({{type, data: typeof data === "string" ? data.replace(/(^| )(an?|the)[*]? /gi, "$1") : data}});
   }}
 }};
 """,

@@ -20,7 +20,7 @@ class ManualSiteIT {
             LocalCluster.SCRIPTS.resolve("..").toAbsolutePath().normalize();
     private static final Map<String, String> SECTION_BY_QUERY = Map.of(
             "unblock strict", "plan/durability.html#unblock-a-strict-cluster",
-            "replace a lost host", "operate/members.html#replace-a-host",
+            "replace a lost host", "operate/members.html#replace-a-lost-host",
             "apply a minor update", "operate/upgrade-postgresql.html#minor-version-update",
             "recover one table", "backup/restore-copy.html#recover-one-table",
             "change an address", "operate/addresses.html",
@@ -44,11 +44,12 @@ class ManualSiteIT {
                                     "return ['.node', '.actor'].every(part => document.querySelector('.diagram svg ' + part))")
                             .asBoolean());
 
-            SECTION_BY_QUERY.forEach((query, section) -> {
+            assertThat(SECTION_BY_QUERY.entrySet()).allSatisfy(task -> {
+                String query = task.getKey();
                 browser.open(site + "index.html?q=" + query);
                 browser.await(
                         "results for " + query, () -> !firstResults(browser).isEmpty());
-                assertThat(firstResults(browser)).as(query).contains(site + section);
+                assertThat(firstResults(browser)).as(query).contains(site + task.getValue());
             });
             assertThat(browser.consoleErrors()).isEmpty();
         }
