@@ -24,7 +24,9 @@ import java.util.TreeMap;
 /** Finds what a source still needs before a standby cluster can follow it. It changes nothing, and an instance is used once. */
 public final class SourceCheck {
     private static final String ROLE = UpstreamConfig.REPLICATION_ROLE;
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    /** Allows for a new process on a busy host, which loads the driver and TLS during its first connection. */
+    static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     /** Each of three nodes uses two WAL senders during its clone. */
     private static final int SENDERS = 6;

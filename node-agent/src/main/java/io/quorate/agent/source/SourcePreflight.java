@@ -25,7 +25,7 @@ public final class SourcePreflight {
     public static List<String> refusals(AgentConfig node, Source source, String password)
             throws IOException, InterruptedException {
         List<SourceHost> hosts;
-        try (SourceProbe probe = new SourceProbe(source, password)) {
+        try (SourceProbe probe = new SourceProbe(source, password, SourceCheck.TIMEOUT)) {
             hosts = probe.ask(List.of(), false);
         }
         List<Known> known = hosts.stream()

@@ -49,6 +49,7 @@ final class SourceProbe implements AutoCloseable {
 
     private final Source source;
     private final String password;
+    private final Duration timeout;
     private final NamedPool threads;
     private final Map<String, ServerSession> sessions = new ConcurrentHashMap<>();
     private final Map<String, Identity> identities = new ConcurrentHashMap<>();
@@ -57,6 +58,11 @@ final class SourceProbe implements AutoCloseable {
     private record Identity(long system, SourceServer server, String progress) {}
 
     SourceProbe(Source source, String password) {
+        this(source, password, TIMEOUT);
+    }
+
+    SourceProbe(Source source, String password, Duration timeout) {
+        this.timeout = timeout;
         this.source = source;
         this.password = password;
         this.threads = new NamedPool("source-probe", Math.max(1, source.hosts().size()));
@@ -169,7 +175,7 @@ final class SourceProbe implements AutoCloseable {
                 UpstreamConfig.REPLICATION_ROLE,
                 password,
                 isReplication,
-                Deadline.in(TIMEOUT));
+                Deadline.in(timeout));
     }
 
     private static List<String> hostsIn(String conninfo) {
