@@ -89,7 +89,7 @@ parts_by_subject() {
     prepare='ensure haproxy' test_part "logical consumers with PostgreSQL 17" deploy DebeziumIT -Dpostgres.version=17
     slow_part "agent upgrades" RollingUpgradeIT
     test_part "an agent upgrade with a subscriber and PostgreSQL 17" deploy 'RollingUpgradeIT#the_subscriber*' -Dpostgres.version=17
-    slow_part "major upgrades" UpgradeServerIT,UpgradeReadinessIT,StandbyUpgradeIT,LargeUpgradeIT
+    slow_part "major upgrades" UpgradeServerIT,UpgradeReadinessIT,StandbyUpgradeIT,LargeUpgradeIT,InitdbOptionsIT
     prepare='ensure chromium mkdocs' slow_part "the manual" ManualPagesIT,ManualSiteIT
     for_backup_subjects slow_part
     needs_root=yes test_part "Debian 13 hosts under systemd" deploy '*SystemdIT'

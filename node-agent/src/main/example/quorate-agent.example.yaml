@@ -159,6 +159,23 @@ postgres:
   # Unit: absolute path. Default: none, required unless kind is witness.
   data: /var/lib/quorate/data
 
+  # An existing directory for the WAL, usually on its own volume. Each initdb, clone, restore and major upgrade creates a
+  # subdirectory there. The WAL of existing data is not moved: rebuild the node to apply a change.
+  # Unit: absolute path. Default: none, the WAL stays on its current volume.
+  #wal_directory: /mnt/wal
+
+  # The WAL segment size for initdb, a power of two from 1MB to 1GB. It cannot be changed after the cluster is created.
+  # Unit: size (MB, GB). Default: 16MB.
+  wal_segment_size: 16MB
+
+  # The locale for initdb, which must be installed on every data node. It has no effect on existing data.
+  # Unit: name. Default: C.UTF-8.
+  locale: C.UTF-8
+
+  # The encoding for initdb, which must match the locale. It has no effect on existing data.
+  # Unit: name. Default: UTF8.
+  encoding: UTF8
+
   # The directory with postgres, pg_ctl, initdb, pg_basebackup, pg_rewind and pg_controldata. pg_waldump is optional.
   # Unit: absolute path. Default: found in PATH, /usr/lib/postgresql/*/bin or /usr/pgsql-*/bin (the version of the data directory, else the newest supported one).
   #binaries: /usr/lib/postgresql/15/bin

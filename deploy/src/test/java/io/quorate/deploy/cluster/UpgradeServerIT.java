@@ -355,7 +355,7 @@ class UpgradeServerIT {
         return folder.resolve("15/bin").toString();
     }
 
-    private static Path fetch(String version) {
+    static Path fetch(String version) {
         ProgramRun fetched = ProgramRun.of(
                 System.getenv(),
                 FETCH,
@@ -364,7 +364,7 @@ class UpgradeServerIT {
         return Path.of(fetched.stdout().strip());
     }
 
-    private static void link(Path from, Path to) throws IOException {
+    static void link(Path from, Path to) throws IOException {
         Files.createDirectories(to);
         try (var programs = Files.list(from)) {
             for (Path program : programs.toList()) {

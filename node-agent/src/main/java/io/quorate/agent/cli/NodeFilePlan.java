@@ -125,7 +125,11 @@ final class NodeFilePlan {
         return isNew() ? StartChecks.warnings(config()) : List.of();
     }
 
-    boolean isNew() {
+    boolean hasValue(String path, String value) {
+return loaded.values().stream().anyMatch(each -> each.path().equals(path) && each.value().equals(value));
+}
+
+boolean isNew() {
         return text.isPresent();
     }
 

@@ -59,6 +59,9 @@ final class PathOptions {
             description = "PostgreSQL data directory. Default: the subdirectory data of --directory.")
     private @Nullable Path data;
 
+@Option(names = "--wal-directory", paramLabel = "DIR", description = "Existing directory for the WAL, usually on its own volume. Default: none; a joining node uses the cluster's.")
+private @Nullable Path wal;
+
     @Option(
             names = "--listen",
             paramLabel = "HOST",
@@ -77,7 +80,7 @@ final class PathOptions {
     }
 
     boolean isEmpty() {
-        return secrets == null && directory == null && data == null && host == null;
+        return secrets == null && directory == null && data == null && wal == null && host == null;
     }
 
     /**
@@ -104,7 +107,7 @@ final class PathOptions {
                 (secrets == null ? beside.resolve("secrets") : secrets).toAbsolutePath(),
                 Files.isWritable(run) ? Optional.of(run.resolve(leaseName(base))) : Optional.empty(),
                 (data == null ? base.resolve("data") : data).toAbsolutePath(),
-                host == null ? ownHost(Address.parse(self.apiAddress())) : Optional.of(host));
+                host == null ? ownHost(Address.parse(self.apiAddress())) : Optional.of(host), Optional.ofNullable(wal).map(path -> path.toAbsolutePath().normalize()));
     }
 
     /**

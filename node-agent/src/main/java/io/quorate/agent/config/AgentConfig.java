@@ -1,5 +1,6 @@
 package io.quorate.agent.config;
 
+import io.quorate.agent.postgres.InitdbConfig;
 import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.NodeIdentity;
@@ -146,7 +147,7 @@ public record AgentConfig(
                 server.timeouts(),
                 hooks.onRoleChange(),
                 server.log(),
-                new LocalClients(server.hasLocalClients(), isPortShared(server.listen())));
+                new LocalClients(server.hasLocalClients(), isPortShared(server.listen())), server.initdb());
     }
 
     /** Returns true if a peer uses this node's port on another loopback address, and therefore on this host. */
@@ -253,5 +254,5 @@ public record AgentConfig(
             long cloneMaxRate,
             ResponseTimeouts timeouts,
             ServerLogConfig log,
-            boolean hasLocalClients) {}
+            boolean hasLocalClients, InitdbConfig initdb) {}
 }

@@ -21,7 +21,7 @@ final class DirectoryRules {
 
     /**
      * Returns an error for each directory that is inside another one. As an exception, any directory may be inside the
-     * state directory.
+     * state directory or the WAL directory, of which the agent uses only subdirectories.
      *
      * @param resolved maps a path to the path to compare: either the same path, or the path with symbolic links
      *     resolved
@@ -44,7 +44,7 @@ final class DirectoryRules {
     private static boolean isForbidden(Named inner, Named outer, UnaryOperator<Path> resolved) {
         Path innerPath = resolved.apply(inner.path());
         Path outerPath = resolved.apply(outer.path());
-        boolean mayContain = outer.setting().equals(Schema.STATE_DIRECTORY);
+        boolean mayContain = outer.setting().equals(Schema.STATE_DIRECTORY) || outer.setting().equals(Schema.POSTGRES_WAL_DIRECTORY);
         return mayContain ? innerPath.equals(outerPath) : innerPath.startsWith(outerPath);
     }
 }

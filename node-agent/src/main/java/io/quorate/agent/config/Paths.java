@@ -58,7 +58,7 @@ final class Paths {
         return Optional.empty();
     }
 
-    private static Path nearest(Path path) {
+    static Path nearest(Path path) {
         Path current = path;
         while (!Files.exists(current)) {
             Path parent = current.getParent();

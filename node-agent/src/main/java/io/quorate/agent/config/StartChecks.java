@@ -1,5 +1,6 @@
 package io.quorate.agent.config;
 
+import java.util.stream.Stream;
 import io.quorate.agent.config.AgentConfig.Directories;
 import io.quorate.agent.config.AgentConfig.PostgresConfig;
 import io.quorate.agent.os.LockFile;
@@ -86,6 +87,7 @@ public final class StartChecks {
         checks.writable(Schema.SECRETS_DIRECTORY.path(), config.directories().secrets());
         checks.directories();
         config.postgres().ifPresent(checks::server);
+config.postgres().ifPresent(server -> checks.failures.addAll(InitdbChecks.failures(server, checks.machine)));
         checks.addresses();
         return List.copyOf(checks.failures);
     }
@@ -134,10 +136,10 @@ public final class StartChecks {
 
     /**
      * Returns a message for each port for load balancers that cannot be opened now. These do not prevent a start,
-     * because the database matters more than its health checks.
+     * because the database matters more than its health checks. Also warns of a WAL volume that may not be mounted.
      */
     public static List<String> warnings(AgentConfig config) {
-        return new StartChecks(config, new ThisMachine()).clientPorts();
+        return Stream.concat(new StartChecks(config, new ThisMachine()).clientPorts().stream(), config.postgres().flatMap(InitdbChecks::warning).stream()).toList();
     }
 
     /**
@@ -228,7 +230,8 @@ public final class StartChecks {
         List<DirectoryRules.Named> named = new ArrayList<>();
         own.forEach((setting, path) -> named.add(new DirectoryRules.Named(setting, path)));
         config.postgres().ifPresent(server -> named.add(new DirectoryRules.Named(Schema.POSTGRES_DATA, server.data())));
-        DirectoryRules.overlaps(named, Paths::withLinksFollowed)
+        config.postgres().flatMap(server -> server.initdb().walDirectory()).ifPresent(wal -> named.add(new DirectoryRules.Named(Schema.POSTGRES_WAL_DIRECTORY, wal)));
+DirectoryRules.overlaps(named, Paths::withLinksFollowed)
                 .forEach(overlap -> failures.add(overlap.setting().path() + ": " + overlap.message()));
     }
 

@@ -37,7 +37,7 @@ final class EmptySystem {
             throws IOException, SQLException, OperationFailed, InterruptedException {
         Path directory = context.files().upgrading();
         CloneLayout layout =
-                CloneLayout.of(context.files(), context.settings().node().name(), List.of());
+                CloneLayout.of(context.files(), context.settings(), List.of());
         layout.createDirectories(context.writer());
         context.writer().makeDirectory(directory);
         List<Optional<String>> template = present.row(TEMPLATE);

@@ -32,8 +32,8 @@ class ConfigProblemsTest {
                         "FILE:1: clutser: unknown setting: did you mean cluster?",
                         "FILE:10: postgres.port: unknown setting: expected one of adopt, application_database,"
                                 + " application_role, binaries, clone_max_rate, config, create_application, data, divergent_wal_quota,"
-                                + " drop_slots, hba, keep_slots, listen, local_clients, log, log_max_size,"
-                                + " overload_timeout, superuser, unresponsive_timeout",
+                                + " drop_slots, encoding, hba, keep_slots, listen, local_clients, locale, log, log_max_size,"
+                                + " overload_timeout, superuser, unresponsive_timeout, wal_directory, wal_segment_size",
                         "FILE:11: lease.margin: the value is a list: expected a duration from 1ms to 10min,"
                                 + " such as 500ms, 6s or 2min",
                         "environment: QUORATE_POSTGRES_PORT: unknown setting: expected QUORATE_ followed by the path"

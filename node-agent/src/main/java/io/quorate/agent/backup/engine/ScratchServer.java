@@ -1,5 +1,6 @@
 package io.quorate.agent.backup.engine;
 
+import io.quorate.agent.postgres.InitdbConfig;
 import io.quorate.agent.fencing.StartLock;
 import io.quorate.agent.os.DataDirectoryProcesses;
 import io.quorate.agent.os.FileTree;
@@ -222,6 +223,7 @@ final class ScratchServer {
         boolean hasOwnLimit = DataDirectoryProbe.majorVersion(data).orElse(0) >= LIMITS_ORIGINS;
         settings.put(hasOwnLimit ? "max_active_replication_origins" : "max_replication_slots", MOST_ORIGINS);
         settings.put("log_timezone", "UTC");
+settings.putAll(InitdbConfig.walSizesFor(control.walSegmentBytes()));
         settings.put("track_commit_timestamp", control.fields().getOrDefault("track_commit_timestamp setting", "off"));
         // The parameters may have been raised since the backup, so the current data's values count too.
         Optional<Path> current = Stream.concat(

@@ -1,5 +1,7 @@
 package io.quorate.agent.backup.restore;
 
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.rejoin.CloneLayout;
 import io.quorate.agent.backup.engine.RestoredData;
 import io.quorate.agent.backup.model.RecoveryPlan;
 import io.quorate.agent.backup.model.RecoveryResult;
@@ -97,7 +99,9 @@ public final class FreshRestore {
         if (!DataDirectoryProbe.isEmpty(data)) {
             throw new OperationFailed("the data directory " + data + " is not empty; move its contents away first");
         }
-        Path staging = staging(context);
+        // Report a missing WAL volume before the backup is fetched.
+CloneLayout unusedLayout = CloneLayout.of(context.files(), context.settings(), List.of());
+Path staging = staging(context);
         if (Files.exists(staging)) {
             boolean unused = new DataDirectoryProcesses(staging).killAll(KILL_TIMEOUT);
             FileTree.remove(staging);
@@ -121,7 +125,8 @@ public final class FreshRestore {
         }
         result.warnings().forEach(warning -> report.add("warning: " + warning));
         boolean takesOver = takeover.apply(staging, report::add, phases, deadline);
-        context.writer().rename(staging, data);
+        new RestoreLayout(context).moveWal(context.files(), new ServerFiles(staging, context.files().state()));
+context.writer().rename(staging, data);
         if (takesOver && source.isFormer()) {
             report.add(
                     "the stanza has since been used for other data, and does not accept WAL from the restored data; give the new cluster another stanza"

@@ -1,5 +1,6 @@
 package io.quorate.agent.backup.restore;
 
+import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.backup.engine.PgBackRest;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -34,7 +35,7 @@ final class RestoreLayout {
      */
     List<String> arguments(Map<String, String> byOid) throws IOException, OperationFailed {
         CloneLayout layout =
-                CloneLayout.of(context.files(), context.settings().node().name(), byOid.values());
+                CloneLayout.of(context.files(), context.settings(), byOid.values());
         List<String> arguments = new ArrayList<>(PgBackRest.NO_LINK_OPTIONS);
         for (Map.Entry<String, String> each : byOid.entrySet()) {
             Path directory = Objects.requireNonNull(layout.tablespaces().get(each.getValue()));
@@ -45,27 +46,28 @@ final class RestoreLayout {
     }
 
     /**
-     * Moves the new WAL to the WAL volume, if the old data had a separate one. The WAL has just been reset, so there is
-     * little to copy.
+     * Moves the new WAL to the WAL volume, if one is configured or the old data had one.
      */
     void moveWal(ServerFiles old, ServerFiles fresh) throws IOException, OperationFailed {
         Optional<Path> directory =
-                CloneLayout.of(old, context.settings().node().name(), List.of()).wal();
+                CloneLayout.of(old, context.settings(), List.of()).wal();
         if (directory.isEmpty() || Files.isSymbolicLink(fresh.wal())) {
             return;
         }
-        context.writer().makeDirectory(directory.get());
-        try (DirectoryStream<Path> entries = Files.newDirectoryStream(fresh.wal())) {
-            for (Path entry : entries) {
-                Path target = directory.get().resolve(String.valueOf(entry.getFileName()));
-                if (Files.isDirectory(entry)) {
-                    context.writer().makeDirectory(target);
-                } else {
-                    context.writer().write(target, Files.readAllBytes(entry));
-                }
-            }
-        }
-        RetainedRejoinData.remove(fresh.wal());
+        copy(fresh.wal(), directory.get());
+RetainedRejoinData.remove(fresh.wal());
         Files.createSymbolicLink(fresh.wal(), directory.get());
+DurableFiles.syncDirectory(fresh.data());
     }
+
+private void copy(Path from, Path to) throws IOException {
+context.writer().makeDirectory(to);
+try (DirectoryStream<Path> entries = Files.newDirectoryStream(from)) {
+for (Path entry : entries) {
+Path target = to.resolve(String.valueOf(entry.getFileName()));
+if (Files.isDirectory(entry)) { copy(entry, target); } else { context.writer().copy(entry, target); }
+}
+}
+DurableFiles.syncDirectory(to);
+}
 }

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.config;
 
+import io.quorate.agent.postgres.InitdbConfig;
 import static io.quorate.agent.postgres.datadir.ConfigText.setting;
 
 import io.quorate.agent.postgres.ServerConfig;
@@ -48,11 +49,13 @@ final class ManagedConfig {
                 .append(". Changes are overwritten. Put your own settings in\n# ")
                 .append(settings.userConfig())
                 .append("\n\n# Defaults that your own settings can override.\n");
-        text.append(setting("cluster_name", settings.node().name()))
+        long segmentBytes = settings.initdb().walSegmentBytes();
+InitdbConfig.walSizesFor(segmentBytes).forEach((name, value) -> text.append(setting(name, value)));
+text.append(setting("cluster_name", settings.node().name()))
                 .append(setting("wal_level", "replica"))
                 .append(setting("max_wal_senders", DEFAULT_SENDERS))
                 .append(setting("max_replication_slots", DEFAULT_SLOTS))
-                .append(setting("wal_keep_size", "512MB"))
+                .append(setting("wal_keep_size", Math.max(512, 2 * (segmentBytes >> 20)) + "MB"))
                 .append(setting("max_slot_wal_keep_size", "10GB"))
                 .append(setting("password_encryption", "scram-sha-256"))
                 .append(include("include_if_exists", candidate.tls()));

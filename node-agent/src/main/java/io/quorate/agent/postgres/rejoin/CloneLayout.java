@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.rejoin;
 
+import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.ServerFiles;
@@ -36,11 +37,21 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
      * @param paths the paths of the primary's tablespaces
      * @throws OperationNotStarted if one of the paths is not usable on this node
      */
-    public static CloneLayout of(ServerFiles files, String node, Collection<String> paths)
+    public static CloneLayout of(ServerFiles files, ServerConfig settings, Collection<String> paths) throws IOException, OperationNotStarted {
+return of(files, settings.node().name(), settings.initdb().walDirectory(), paths);
+}
+
+static CloneLayout of(ServerFiles files, String node, Optional<Path> walDirectory, Collection<String> paths)
             throws IOException, OperationNotStarted {
         String suffix = CLONED + DataDirectorySwap.timestamp();
         Optional<Path> link = walLink(files);
-        Optional<Path> wal = link.isPresent() ? Optional.of(newWalDirectory(link.get(), suffix)) : Optional.empty();
+        Optional<Path> wal = Optional.empty();
+// A link into the configured directory is followed, because a broken one shows that the volume is not mounted.
+if (link.isPresent() && walDirectory.map(link.get()::startsWith).orElse(true)) {
+wal = Optional.of(newWalDirectory(link.get(), suffix));
+} else if (walDirectory.isPresent()) {
+wal = Optional.of(requireWalDirectory(walDirectory.get()).resolve(node + suffix));
+}
         Map<String, Path> tablespaces = new TreeMap<>();
         for (String location : paths) {
             tablespaces.put(location, usable(original(Path.of(location))).resolve(node + suffix));
@@ -70,7 +81,7 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
         if (!Files.isDirectory(target)) {
             throw new OperationNotStarted(
                     "pg_wal is a symbolic link to " + target
-                            + ", which is not a directory; mount its volume, or remove the link to keep the WAL in the data directory");
+                            + ", which is not a directory; mount its volume, or remove the link to keep the WAL in the data directory or in postgres.wal_directory");
         }
         Path parent = target.getParent();
         boolean canUseSibling = parent != null
@@ -91,7 +102,15 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
         return isOfClone && parent != null ? parent : location;
     }
 
-    private static Path usable(Path location) throws OperationNotStarted {
+    /** Never creates the directory, because the WAL would then be written below the mount point of a missing volume. */
+private static Path requireWalDirectory(Path directory) throws OperationNotStarted {
+if (!Files.isDirectory(directory) || !Files.isWritable(directory)) {
+throw new OperationNotStarted("postgres.wal_directory is " + directory + ", which is not a directory that the PostgreSQL user can write to; mount its volume");
+}
+return directory;
+}
+
+private static Path usable(Path location) throws OperationNotStarted {
         Path parent = location.getParent();
         boolean canBeMade = Files.notExists(location) && parent != null && Files.isWritable(parent);
         boolean isWritableDirectory = Files.isDirectory(location) && Files.isWritable(location);
@@ -139,7 +158,7 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
         return all;
     }
 
-    /** Returns the pg_basebackup arguments for this layout. */
+    /** Returns the pg_basebackup or initdb arguments for this layout. */
     List<String> arguments() {
         List<String> arguments = new ArrayList<>();
         wal.ifPresent(directory -> arguments.add("--waldir=" + directory));

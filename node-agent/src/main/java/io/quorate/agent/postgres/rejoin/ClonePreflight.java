@@ -74,7 +74,7 @@ final class ClonePreflight {
                 primary.requireNoOtherSystem(system);
             }
             CloneLayout layout =
-                    CloneLayout.of(context.files(), context.settings().node().name(), tablespaces.values());
+                    CloneLayout.of(context.files(), context.settings(), tablespaces.values());
             if (reused.isPresent()) {
                 layout = layout.reusing(reused.get(), tablespaces);
             }

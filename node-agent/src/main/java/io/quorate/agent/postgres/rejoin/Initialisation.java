@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.rejoin;
 
+import java.util.ArrayList;
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.postgres.config.HbaText;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -34,23 +35,23 @@ public final class Initialisation {
             throw new OperationFailed(
                     "initdb needs an empty directory, but " + context.files().data() + " is not empty");
         }
-        context.writer().makeDirectory(context.files().state());
+        CloneLayout layout = CloneLayout.of(context.files(), context.settings(), List.of());
+context.writer().makeDirectory(context.files().state());
         context.rejoin().begin(OPERATION);
         context.writer().makeDirectory(context.files().data());
-        context.programs()
-                .output(
-                        "initdb",
-                        List.of(
+        List<String> arguments = new ArrayList<>(List.of(
                                 "-D",
                                 context.files().data().toString(),
                                 "-U",
                                 context.settings().superuser(),
                                 "--data-checksums",
-                                "--encoding=UTF8",
-                                "--locale=C.UTF-8",
+                                
                                 "--auth-local=peer",
-                                "--auth-host=scram-sha-256"),
-                        deadline);
+                                "--auth-host=scram-sha-256"));
+arguments.addAll(context.settings().initdb().arguments());
+// initdb creates the WAL directory, and removes it if it fails.
+arguments.addAll(layout.arguments());
+context.programs().output("initdb", arguments, deadline);
         context.rejoin().reached(Boundary.PROGRAM_ENDED);
         context.fence().restore();
         context.writer().write(context.files().data().resolve("pg_hba.conf"), HbaText.DEFAULT_LINES);

@@ -1,5 +1,7 @@
 package io.quorate.agent.upgrade.staging;
 
+import io.quorate.agent.postgres.InitdbConfig;
+import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ConfigText;
@@ -70,7 +72,8 @@ public final class UpgradeServerConfig {
         newServerConfig.append(ConfigText.setting("hba_file", hba.toString()));
         // An apply worker would confirm changes to its publisher that may not reach the new data.
         newServerConfig.append(ConfigText.setting("max_logical_replication_workers", "0"));
-        StringBuilder archive = new StringBuilder();
+        InitdbConfig.walSizesFor(WalSegments.segmentSize(present)).forEach((name, value) -> newServerConfig.append(ConfigText.setting(name, value)));
+StringBuilder archive = new StringBuilder();
         for (List<Optional<String>> row : present.rows(NAMES)) {
             String name = row.get(0).orElseThrow();
             // Only the old server gets archive_mode. Without an archive_command, nothing would ever remove the WAL that

@@ -184,7 +184,7 @@ public final class TestServer {
                 ResponseTimeouts.DEFAULT,
                 settings.roleHook(),
                 settings.log(),
-                settings.localClients());
+                settings.localClients(), settings.initdb());
         server = new LocalPostgresServer(changed, account, processes, ownData(), CloneSettings.WITHOUT_BACKUPS, hook);
         return server;
     }
@@ -222,7 +222,7 @@ public final class TestServer {
                 timeouts,
                 settings.roleHook(),
                 log,
-                settings.localClients());
+                settings.localClients(), settings.initdb());
         server = new LocalPostgresServer(changed, account, processes, ownData());
         return server;
     }

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.local;
 
+import io.quorate.agent.postgres.InitdbConfig;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.os.DurableFiles;
@@ -278,7 +279,7 @@ public final class TestServers implements AutoCloseable {
                 ResponseTimeouts.DEFAULT,
                 Optional.of(home.resolve("hook.sh")),
                 ServerLogConfig.DEFAULT,
-                LocalClients.DISABLED);
+                LocalClients.DISABLED, InitdbConfig.DEFAULT);
     }
 
     private static Path makeCertificate(Path home, String node) throws IOException {

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.rejoin;
 
+import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -31,7 +32,7 @@ class CloneLayoutTest {
     void a_plain_directory_without_tablespaces_needs_nothing_else() throws Exception {
         Files.createDirectory(files.wal());
 
-        CloneLayout layout = CloneLayout.of(files, "n1", List.of());
+        CloneLayout layout = CloneLayout.of(files, "n1", Optional.empty(), List.of());
 
         assertThat(layout.directories()).isEmpty();
         assertThat(layout.arguments()).isEmpty();
@@ -42,7 +43,7 @@ class CloneLayoutTest {
         Path location = Files.createDirectory(root.resolve("a=b"));
         String clonedLocation = location.resolve("n2" + OLD).toString();
 
-        CloneLayout layout = CloneLayout.of(files, "n1", List.of(location.toString(), clonedLocation));
+        CloneLayout layout = CloneLayout.of(files, "n1", Optional.empty(), List.of(location.toString(), clonedLocation));
 
         assertThat(layout.tablespaces()).hasSize(2).allSatisfy((theirs, ours) -> {
             assertThat(ours.getParent()).isEqualTo(location);
@@ -57,7 +58,7 @@ class CloneLayoutTest {
     void reports_a_missing_tablespace_location() {
         String location = root.resolve("not/mounted").toString();
 
-        assertThatThrownBy(() -> CloneLayout.of(files, "n1", List.of(location)))
+        assertThatThrownBy(() -> CloneLayout.of(files, "n1", Optional.empty(), List.of(location)))
                 .isInstanceOf(OperationNotStarted.class)
                 .hasMessageContaining(location)
                 .hasMessageContaining("mount or create it");
@@ -71,7 +72,7 @@ class CloneLayoutTest {
             Files.deleteIfExists(files.wal());
             Files.createSymbolicLink(files.wal(), target);
 
-            Path wal = CloneLayout.of(files, "n1", List.of()).wal().orElseThrow();
+            Path wal = CloneLayout.of(files, "n1", Optional.empty(), List.of()).wal().orElseThrow();
 
             assertThat(wal.getParent()).isEqualTo(volume);
             assertThat(String.valueOf(wal.getFileName()))
@@ -84,8 +85,25 @@ class CloneLayoutTest {
     void reports_a_broken_wal_link() throws IOException {
         Files.createSymbolicLink(files.wal(), root.resolve("gone"));
 
-        assertThatThrownBy(() -> CloneLayout.of(files, "n1", List.of()))
+        assertThatThrownBy(() -> CloneLayout.of(files, "n1", Optional.empty(), List.of()))
                 .isInstanceOf(OperationNotStarted.class)
                 .hasMessageContaining("pg_wal is a symbolic link to " + root.resolve("gone"));
     }
+
+@Test
+void a_configured_wal_directory_is_used_only_while_its_volume_is_there(@TempDir Path host) throws Exception {
+ServerFiles node = new ServerFiles(Files.createDirectory(host.resolve("data")), host.resolve("state"));
+Path volume = host.resolve("wal");
+assertThatThrownBy(() -> CloneLayout.of(node, "n1", Optional.of(volume), List.of())).hasMessageContainingAll(volume.toString(), "mount its volume");
+
+Files.createDirectories(volume.resolve("lost+found"));
+Path wal = CloneLayout.of(node, "n1", Optional.of(volume), List.of()).wal().orElseThrow();
+assertThat(wal).hasParentRaw(volume);
+
+Files.createSymbolicLink(node.wal(), wal);
+assertThatThrownBy(() -> CloneLayout.of(node, "n1", Optional.of(volume), List.of())).hasMessageContainingAll(wal.toString(), "mount its volume");
+
+Path replacement = Files.createDirectory(host.resolve("replacement"));
+assertThat(CloneLayout.of(node, "n1", Optional.of(replacement), List.of()).wal().orElseThrow()).hasParentRaw(replacement);
+}
 }
