@@ -5,7 +5,7 @@
   <conversionRule conversionWord="failure" class="io.quorate.agent.service.FailureWords" />
   <appender name="STDERR" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
-    <encoder>
+    <encoder class="io.quorate.agent.service.RecentLog">
       <pattern>%priority%d{yyyy-MM-dd'T'HH:mm:ss.SSS'Z', UTC} %-5level [%thread] %logger{0}: %msg %kvp%failure%n</pattern>
     </encoder>
   </appender>

@@ -1,5 +1,9 @@
 package io.quorate.client;
 
+import java.util.stream.Collectors;
+import io.quorate.proto.v1.GetSupportDataRequest;
+import io.quorate.proto.v1.SupportData;
+import io.quorate.proto.v1.SupportServiceGrpc;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.quorate.proto.v1.AccessServiceGrpc;
@@ -530,6 +534,12 @@ public final class ClusterClient implements AutoCloseable {
     public RetainedRequests retained() {
         return new RetainedRequests(channels);
     }
+
+/** Returns each member's redacted part of a support bundle, by name. This needs no quorum. */
+public SortedMap<String, Outcome<SupportData>> supportData(ClusterStatus status, Duration timeout) {
+Set<String> nodes = status.getMembersList().stream().map(member -> member.getMember().getName()).collect(Collectors.toSet());
+return MemberRequests.askEach(channels, status, nodes, SupportServiceGrpc.getGetSupportDataMethod(), GetSupportDataRequest.getDefaultInstance(), timeout);
+}
 
     /** Returns the requests that promote or demote the cluster through the given voting data node. */
     public StandbyClusterRequests standbyCluster(ClusterStatus status, String node) {

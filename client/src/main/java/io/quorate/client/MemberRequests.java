@@ -1,5 +1,7 @@
 package io.quorate.client;
 
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.quorate.proto.v1.ClusterStatus;
@@ -97,5 +99,27 @@ final class MemberRequests {
             case UNREACHED -> new Outcome.Unreached<>(reason);
             case UNKNOWN -> new Outcome.Unknown<>(reason);
         };
+    }
+
+/** Returns an outcome for each node, also if its address is unknown or its agent lacks the method. */
+    static <Q, P> SortedMap<String, Outcome<P>> askEach(Channels channels, 
+            ClusterStatus status,
+            Set<String> nodes,
+            MethodDescriptor<Q, P> method,
+            Q request,
+            Duration timeout) {
+        SortedMap<String, Outcome<P>> answers = ask(
+                channels,
+                method,
+                request,
+                addresses(status, nodes),
+                Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS));
+        nodes.forEach(node ->
+                answers.putIfAbsent(node, new Outcome.Unreached<>("the address of the node's agent is unknown")));
+        answers.replaceAll((node, answer) -> answer instanceof Outcome.Refused<P> refused
+                        && refused.reason().startsWith("Method not found")
+                ? new Outcome.Refused<>("the agent of " + node + " is too old for this command: upgrade it")
+                : answer);
+        return answers;
     }
 }

@@ -22,7 +22,7 @@ public final class RetainedRequests {
 
     /** Returns the retained data of each of the given nodes, by node name. */
     public SortedMap<String, Outcome<RetainedItems>> list(ClusterStatus status, Set<String> nodes, Duration timeout) {
-        return ask(
+        return MemberRequests.askEach(channels, 
                 status,
                 nodes,
                 RetainedServiceGrpc.getGetRetainedMethod(),
@@ -33,30 +33,10 @@ public final class RetainedRequests {
     /** Asks a node to delete retained data, or only to check whether it can. Returns Done with the affected items. */
     public Outcome<RetainedItems> delete(
             ClusterStatus status, String node, DeleteRetainedRequest request, Duration timeout) {
-        return ask(status, Set.of(node), RetainedServiceGrpc.getDeleteRetainedMethod(), request, timeout)
+        return MemberRequests.askEach(channels, status, Set.of(node), RetainedServiceGrpc.getDeleteRetainedMethod(), request, timeout)
                 .values()
                 .iterator()
                 .next();
     }
 
-    private <Q> SortedMap<String, Outcome<RetainedItems>> ask(
-            ClusterStatus status,
-            Set<String> nodes,
-            MethodDescriptor<Q, RetainedItems> method,
-            Q request,
-            Duration timeout) {
-        SortedMap<String, Outcome<RetainedItems>> answers = MemberRequests.ask(
-                channels,
-                method,
-                request,
-                MemberRequests.addresses(status, nodes),
-                Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS));
-        nodes.forEach(node ->
-                answers.putIfAbsent(node, new Outcome.Unreached<>("the address of the node's agent is unknown")));
-        answers.replaceAll((node, answer) -> answer instanceof Outcome.Refused<RetainedItems> refused
-                        && refused.reason().startsWith("Method not found")
-                ? new Outcome.Refused<>("the agent of " + node + " is too old for this command: upgrade it")
-                : answer);
-        return answers;
-    }
 }

@@ -1,5 +1,6 @@
 package io.quorate.agent;
 
+import io.quorate.agent.api.SupportService;
 import io.grpc.BindableService;
 import io.quorate.agent.access.AccessService;
 import io.quorate.agent.access.PlaintextAccessService;
@@ -257,7 +258,9 @@ public final class Agent implements AutoCloseable {
         bootstrap.stopBootstrapServer();
         var retained = opened(new RetainedService(local.context(), views, operations));
         var roles = opened(new StandbyClusterService(self, local.context(), log, views::now, router, journal));
-        openApi(channels, peers, restarts, images, cluster, schedule, access, retained, down, roles, clients.service());
+        var support = new SupportService(source, views, new OperatorCommands(log, journal));
+BindableService pools = clients.service();
+openApi(channels, peers, restarts, images, cluster, schedule, access, retained, down, roles, support, pools);
         openClientListeners(
                 clients,
                 () -> new NodeSnapshots(identity(), exchange, clock, log, views, clients::isLoadBalanced),

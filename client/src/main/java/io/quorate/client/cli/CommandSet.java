@@ -77,7 +77,7 @@ final class CommandSet {
             CommandGroup.of("Cluster membership", "member", "reinit", "detach"),
             CommandGroup.of("Backup and recovery", "backup", "restore", "retained", "recover-quorum"),
             CommandGroup.of("Client connections", "pgbouncer", "haproxy", "uri", "follow"),
-            CommandGroup.of("Other commands", "completion", "version"));
+            CommandGroup.of("Other commands", "support-bundle", "completion", "version"));
 
     /** The command names, in the order in which the help lists them. */
     static final List<String> NAMES = names();
@@ -180,7 +180,8 @@ final class CommandSet {
             case "haproxy" -> new HaproxyCommand(invocation);
             case "uri" -> new UriCommand(invocation);
             case "follow" -> new FollowCommand(invocation);
-            case "completion" -> new CompletionCommand(invocation);
+            case "support-bundle" -> new SupportBundleCommand(invocation);
+case "completion" -> new CompletionCommand(invocation);
             case "version" -> new VersionCommand(invocation);
             default ->
                 throw new IllegalArgumentException(

@@ -1,5 +1,7 @@
 package io.quorate.agent.adoption;
 
+import java.util.Optional;
+import java.util.regex.MatchResult;
 import java.util.Set;
 import java.util.regex.Pattern;
 
@@ -45,4 +47,9 @@ public final class LikelySecrets {
     public static boolean isInLine(String line) {
         return LINE.matcher(line).find();
     }
+
+/** Returns the position in a line of text from which it appears to contain a secret. */
+public static Optional<Integer> startIn(String line) {
+return VALUE.matcher(line).results().findFirst().map(MatchResult::start);
+}
 }

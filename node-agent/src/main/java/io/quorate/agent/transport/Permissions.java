@@ -1,5 +1,6 @@
 package io.quorate.agent.transport;
 
+import io.quorate.proto.v1.SupportServiceGrpc;
 import static io.quorate.agent.pki.Caller.Role.INVITED;
 import static io.quorate.agent.pki.Caller.Role.NODE;
 import static io.quorate.agent.pki.Caller.Role.OPERATOR;
@@ -56,6 +57,7 @@ final class Permissions {
                         "GetBackups"));
         allow(EnumSet.of(OPERATOR, VIEWER), RetainedServiceGrpc.SERVICE_NAME, List.of("GetRetained"));
         allow(EnumSet.of(OPERATOR), RetainedServiceGrpc.SERVICE_NAME, List.of("DeleteRetained"));
+allow(EnumSet.of(OPERATOR), SupportServiceGrpc.SERVICE_NAME, List.of("GetSupportData"));
         allow(EnumSet.of(NODE, INVITED), ClusterServiceGrpc.SERVICE_NAME, List.of("Join"));
         // The coordinator also calls this method on each node.
         allow(EnumSet.of(NODE, OPERATOR), ClusterServiceGrpc.SERVICE_NAME, List.of("TrySettings"));

@@ -75,7 +75,7 @@ class ArchitectureTest {
             "io.quorate.agent.reconcile",
             "io.quorate.agent.health",
             "io.quorate.agent.adoption",
-            "io.quorate.agent.adoption.importer",
+            "io.quorate.agent.adoption.importer", "io.quorate.agent.support",
             "io.quorate.agent.detach",
             "io.quorate.agent.routing",
             "io.quorate.agent.api",

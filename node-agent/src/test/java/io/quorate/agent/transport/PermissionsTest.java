@@ -1,5 +1,6 @@
 package io.quorate.agent.transport;
 
+import io.quorate.proto.v1.SupportServiceGrpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.MethodDescriptor;
@@ -28,7 +29,7 @@ class PermissionsTest {
             AgentRestartServiceGrpc.getServiceDescriptor(),
             AccessServiceGrpc.getServiceDescriptor(),
             PeerServiceGrpc.getServiceDescriptor(),
-            RetainedServiceGrpc.getServiceDescriptor(),
+            RetainedServiceGrpc.getServiceDescriptor(), SupportServiceGrpc.getServiceDescriptor(),
             StandbyImageServiceGrpc.getServiceDescriptor(),
             PoolServiceGrpc.getServiceDescriptor());
 

@@ -28,7 +28,7 @@ final class PatroniReplacements {
             member_slots_ttl, postgresql.use_slots = not needed: the nodes retain WAL for each other, up to max_slot_wal_keep_size
             ignore_slots = not needed: manually created replication slots are left unchanged
             pause = run 'clusterctl pause' once the cluster is running
-            bootstrap.initdb, bootstrap.method = existing data is adopted. A new data directory uses checksums, UTF8 and the locale C.UTF-8
+            bootstrap.initdb, bootstrap.method = existing data is adopted. A new data directory uses checksums and postgres.locale, postgres.encoding, postgres.wal_segment_size and postgres.wal_directory
             bootstrap = not needed: this ran when the cluster was created, and its roles, databases and privileges are in the data
             postgresql.authentication.superuser = not needed: the agent connects through its own socket, without a password
             postgresql.authentication.replication, postgresql.authentication.rewind, postgresql.pgpass = not needed: Quorate uses its own replication role and password. The old role remains in the database

@@ -1,0 +1,137 @@
+package io.quorate.deploy.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Tag;
+import java.nio.file.Path;
+import java.util.List;
+import java.nio.file.Files;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.ArrayList;
+import java.util.TreeMap;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
+
+/** Plants secrets in every kind of configuration of a real node, and searches its support bundles for them. */
+@Tag("slow")
+class SupportBundleIT {
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    /** Every planted secret contains one of these. The last two would pass as a number and as known words. */
+    private static final List<String> PLANTED = List.of("zq7", "9081726354", "standby lease table");
+
+    private static final String BEFORE_START = """
+            set -e
+            echo zq7application > $HOME/n1/etc/secrets/application.password
+            printf '[global]\\nrepo1-cipher-pass=zq7cipher\\n' > $HOME/pgbackrest.conf
+            printf '#!/bin/sh\\necho $CLOUD_LOGIN; cat $HOME/pgbackrest.conf $HOME/n1/etc/secrets/*.password; exit 1\\n' > $HOME/hook
+            chmod 700 $HOME/hook
+            printf '# zq7yaml\\nhooks:\\n  on_role_change: %s\\n' $HOME/hook >> $QUORATE_CONFIG
+            CLOUD_LOGIN=zq7environment setsid --fork quorate-agent run </dev/null >>$HOME/n1.log 2>&1
+            until (exec 3<>/dev/tcp/$address/7401) 2>/dev/null; do sleep 0.2; done
+            """;
+
+    private static final String CLUSTER_WIDE = """
+            set -e
+            clusterctl settings set --yes 'archive_command=upload -p zq7former %p' app.pin=9081726354 work_mem=17MB
+            clusterctl settings set --yes 'archive_command=upload zq7archive %p' 'app.phrase=standby lease table' \\
+              --add-hba 'host unused all 127.0.0.9/32 ldap ldapserver=127.0.0.1 ldapbasedn=x ldapbinddn=y ldapbindpasswd="zq7 zq7ldap"'
+            ! clusterctl settings set --yes work_mem=zq7refused
+            """;
+
+    private static final String LOCAL = """
+            set -e
+            cd $QUORATE_STATE_DIRECTORY
+            psql -h $PWD/postgres/socket -c "ALTER SYSTEM SET archive_cleanup_command = 'true zq7system'" \\
+              -c "ALTER SYSTEM SET primary_conninfo = 'password=zq7conninfo'" -c "ALTER ROLE app PASSWORD 'zq7role'"
+            echo "app.included = 'zq7included'" > more.conf
+            cat >> postgresql.user.conf <<END
+            # zq7comment
+            geqo_effort = 7 # zq7trailing
+            ssl_passphrase_command = 'echo zq7passphrase'
+            include 'more.conf'
+            temp_buffers = 'zq7invalid'
+            zq7stray
+            END
+            echo 'host unused all 127.0.0.9/32 radius radiusservers=127.0.0.1 radiussecrets=zq7radius # zq7rule' >> pg_hba.user.conf
+            echo 'status_interval: zq7setting' >> $QUORATE_CONFIG
+            ! clusterctl reload
+            """;
+
+    @Test
+    void a_bundle_has_no_secrets_and_needs_an_operator_but_no_quorum() throws IOException {
+        assumeTrue(NodeNetwork.obstacle().isEmpty());
+        try (FreshHosts hosts = new FreshHosts(List.of("n1", "n2"))) {
+            List<String> secrets = plant(hosts);
+            hosts.awaitThat("the status quotes a secret", TIMEOUT, () -> hosts.type("n1", "clusterctl status -o json").stdout().contains("zq7"));
+            System.out.println("EVENTS " + run(hosts, "clusterctl events -o json", 0).contains("zq7")); // DEBUG
+            assertThat(hosts.log("n1")).content().contains("zq7environment", "zq7cipher", "zq7application");
+
+            Map<String, String> all = bundle(hosts, "all.zip", 0, secrets);
+            assertThat(all).containsKeys("versions.json", "n1/history.json", "n2/status.json", "n2/agent.log");
+            assertThat(all.get("n1/postgresql.conf")).contains("geqo_effort = '7'", "app.included = <removed>");
+            assertThat(all.get("n1/postgresql.auto.conf")).contains("archive_cleanup_command = <removed>");
+            assertThat(all.get("n1/pg_hba.user.conf")).contains("127.0.0.9/32", "radiussecrets=<removed>");
+            assertThat(all.get("n2/cluster-settings.txt")).contains("work_mem = '17MB'", "ldapbindpasswd=<removed>");
+            assertThat(all.get("n1/agent-settings-at-start.txt")).contains("postgres.data: " + hosts.data("n1"));
+            assertThat(all.get("n1/errors.txt")).contains("the agent configuration file is invalid");
+            assertThat(all.get("n1/agent.log")).contains("the first primary has no data yet: run initdb");
+            assertThat(all.get("n1/events.json")).contains("hook_failed");
+
+            assertThat(run(hosts, "clusterctl support-bundle --file $HOME/all.zip", 2)).contains("expected a new file");
+            assertThat(run(hosts, "clusterctl --access $HOME/viewer.pem support-bundle --file $HOME/viewer.zip", 1)).contains("viewer");
+            assertThat(hosts.log("n1").resolveSibling("viewer.zip")).doesNotExist();
+
+            hosts.stop("n2");
+            Map<String, String> partial = bundle(hosts, "partial.zip", 5, secrets);
+            assertThat(partial).containsKeys("n1/status.json", "n1/events.json", "n1/agent.log");
+            assertThat(partial.get("missing-nodes.txt")).startsWith("n2: ");
+        }
+    }
+
+    /** Creates the cluster, and returns the planted secrets and the generated ones. */
+    private static List<String> plant(FreshHosts hosts) {
+        String join = run(hosts, "quorate-agent init demo n1=" + hosts.address("n1") + " n2=" + hosts.address("n2") + " --witness n2", 0)
+                .lines().filter(line -> line.startsWith("quorate-agent join")).findFirst().orElseThrow();
+        run(hosts, "address=" + hosts.address("n1") + "\n" + BEFORE_START, 0);
+        hosts.useAsWitness("n2");
+        assertThat(hosts.type("n2", join).exitCode()).isZero();
+        hosts.startService("n2");
+        hosts.await("the primary is running", TIMEOUT, now -> now.isHealthy(0));
+        run(hosts, "quorate-agent access monitoring --viewer --file $HOME/viewer.pem; echo '# " + join + "' >> $QUORATE_CONFIG", 0);
+        run(hosts, CLUSTER_WIDE, 0);
+        run(hosts, LOCAL, 0);
+        List<String> secrets = new ArrayList<>(PLANTED);
+        secrets.add(join.substring(join.lastIndexOf('.') + 1));
+        secrets.addAll(run(hosts, "grep -rhE '^[A-Za-z0-9+/=_-]{16,}$' $HOME/n1/etc/secrets $HOME/n?/state/tls", 0).lines().filter(line -> !line.isBlank()).toList());
+        return secrets;
+    }
+
+    private static Map<String, String> bundle(FreshHosts hosts, String name, int exitCode, List<String> secrets) throws IOException {
+        Path file = hosts.log("n1").resolveSibling(name);
+        run(hosts, "umask 0; clusterctl support-bundle --file " + file, exitCode);
+        run(hosts, "cp " + file + " /tmp/initdb-" + name, 0); // DEBUG
+        assertThat(Files.getPosixFilePermissions(file)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
+        Map<String, String> files = new TreeMap<>();
+        try (ZipFile zip = new ZipFile(file.toFile())) {
+            for (ZipEntry entry : Collections.list(zip.entries())) {
+                String text = new String(zip.getInputStream(entry).readAllBytes(), StandardCharsets.UTF_8);
+                assertThat(text).as(entry.getName()).doesNotContain(secrets);
+                files.put(entry.getName().replace("quorate-support/", ""), text);
+            }
+        }
+        return files;
+    }
+
+    private static String run(FreshHosts hosts, String script, int exitCode) {
+        ProgramRun run = hosts.type("n1", script);
+        assertThat(run.exitCode()).as(() -> script + "\n" + run.output()).isEqualTo(exitCode);
+        return run.output();
+    }
+}
