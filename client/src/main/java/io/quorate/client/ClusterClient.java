@@ -1,9 +1,5 @@
 package io.quorate.client;
 
-import java.util.stream.Collectors;
-import io.quorate.proto.v1.GetSupportDataRequest;
-import io.quorate.proto.v1.SupportData;
-import io.quorate.proto.v1.SupportServiceGrpc;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.quorate.proto.v1.AccessServiceGrpc;
@@ -38,6 +34,7 @@ import io.quorate.proto.v1.GetHistoryRequest;
 import io.quorate.proto.v1.GetNodeAccessRequest;
 import io.quorate.proto.v1.GetPolicyHistoryRequest;
 import io.quorate.proto.v1.GetSettingsRequest;
+import io.quorate.proto.v1.GetSupportDataRequest;
 import io.quorate.proto.v1.InviteMemberReply;
 import io.quorate.proto.v1.InviteMemberRequest;
 import io.quorate.proto.v1.LossExplanation;
@@ -70,6 +67,8 @@ import io.quorate.proto.v1.RotateAuthorityRequest;
 import io.quorate.proto.v1.ScheduleEntry;
 import io.quorate.proto.v1.ScheduleServiceGrpc;
 import io.quorate.proto.v1.SettingsHistory;
+import io.quorate.proto.v1.SupportData;
+import io.quorate.proto.v1.SupportServiceGrpc;
 import io.quorate.proto.v1.SwitchoverProgress;
 import io.quorate.proto.v1.SwitchoverRequest;
 import io.quorate.proto.v1.TakeRecoveryOrderReply;
@@ -85,6 +84,7 @@ import java.util.SortedSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Queries and controls a cluster through the API of its agents. Every call returns within its timeout, plus a few
@@ -535,11 +535,19 @@ public final class ClusterClient implements AutoCloseable {
         return new RetainedRequests(channels);
     }
 
-/** Returns each member's redacted part of a support bundle, by name. This needs no quorum. */
-public SortedMap<String, Outcome<SupportData>> supportData(ClusterStatus status, Duration timeout) {
-Set<String> nodes = status.getMembersList().stream().map(member -> member.getMember().getName()).collect(Collectors.toSet());
-return MemberRequests.askEach(channels, status, nodes, SupportServiceGrpc.getGetSupportDataMethod(), GetSupportDataRequest.getDefaultInstance(), timeout);
-}
+    /** Returns each member's redacted part of a support bundle, by name. This needs no quorum. */
+    public SortedMap<String, Outcome<SupportData>> supportData(ClusterStatus status, Duration timeout) {
+        Set<String> nodes = status.getMembersList().stream()
+                .map(member -> member.getMember().getName())
+                .collect(Collectors.toSet());
+        return MemberRequests.askEach(
+                channels,
+                status,
+                nodes,
+                SupportServiceGrpc.getGetSupportDataMethod(),
+                GetSupportDataRequest.getDefaultInstance(),
+                timeout);
+    }
 
     /** Returns the requests that promote or demote the cluster through the given voting data node. */
     public StandbyClusterRequests standbyCluster(ClusterStatus status, String node) {

@@ -1,16 +1,16 @@
 package io.quorate.client;
 
-import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.quorate.proto.v1.ClusterStatus;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -101,8 +101,9 @@ final class MemberRequests {
         };
     }
 
-/** Returns an outcome for each node, also if its address is unknown or its agent lacks the method. */
-    static <Q, P> SortedMap<String, Outcome<P>> askEach(Channels channels, 
+    /** Returns an outcome for each node, also if its address is unknown or its agent lacks the method. */
+    static <Q, P> SortedMap<String, Outcome<P>> askEach(
+            Channels channels,
             ClusterStatus status,
             Set<String> nodes,
             MethodDescriptor<Q, P> method,
@@ -116,10 +117,10 @@ final class MemberRequests {
                 Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS));
         nodes.forEach(node ->
                 answers.putIfAbsent(node, new Outcome.Unreached<>("the address of the node's agent is unknown")));
-        answers.replaceAll((node, answer) -> answer instanceof Outcome.Refused<P> refused
-                        && refused.reason().startsWith("Method not found")
-                ? new Outcome.Refused<>("the agent of " + node + " is too old for this command: upgrade it")
-                : answer);
+        answers.replaceAll((node, answer) ->
+                answer instanceof Outcome.Refused<P> refused && refused.reason().startsWith("Method not found")
+                        ? new Outcome.Refused<>("the agent of " + node + " is too old for this command: upgrade it")
+                        : answer);
         return answers;
     }
 }

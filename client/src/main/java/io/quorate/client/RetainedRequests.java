@@ -1,7 +1,5 @@
 package io.quorate.client;
 
-import io.grpc.Deadline;
-import io.grpc.MethodDescriptor;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.DeleteRetainedRequest;
 import io.quorate.proto.v1.GetRetainedRequest;
@@ -10,7 +8,6 @@ import io.quorate.proto.v1.RetainedServiceGrpc;
 import java.time.Duration;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.concurrent.TimeUnit;
 
 /** Sends the requests that concern the data that the nodes have retained. */
 public final class RetainedRequests {
@@ -22,7 +19,8 @@ public final class RetainedRequests {
 
     /** Returns the retained data of each of the given nodes, by node name. */
     public SortedMap<String, Outcome<RetainedItems>> list(ClusterStatus status, Set<String> nodes, Duration timeout) {
-        return MemberRequests.askEach(channels, 
+        return MemberRequests.askEach(
+                channels,
                 status,
                 nodes,
                 RetainedServiceGrpc.getGetRetainedMethod(),
@@ -33,10 +31,10 @@ public final class RetainedRequests {
     /** Asks a node to delete retained data, or only to check whether it can. Returns Done with the affected items. */
     public Outcome<RetainedItems> delete(
             ClusterStatus status, String node, DeleteRetainedRequest request, Duration timeout) {
-        return MemberRequests.askEach(channels, status, Set.of(node), RetainedServiceGrpc.getDeleteRetainedMethod(), request, timeout)
+        return MemberRequests.askEach(
+                        channels, status, Set.of(node), RetainedServiceGrpc.getDeleteRetainedMethod(), request, timeout)
                 .values()
                 .iterator()
                 .next();
     }
-
 }

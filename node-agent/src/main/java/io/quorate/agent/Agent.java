@@ -1,6 +1,5 @@
 package io.quorate.agent;
 
-import io.quorate.agent.api.SupportService;
 import io.grpc.BindableService;
 import io.quorate.agent.access.AccessService;
 import io.quorate.agent.access.PlaintextAccessService;
@@ -13,6 +12,7 @@ import io.quorate.agent.api.JoinProvisioner;
 import io.quorate.agent.api.QueryForwarder;
 import io.quorate.agent.api.RecoveryCalls;
 import io.quorate.agent.api.RetainedService;
+import io.quorate.agent.api.SupportService;
 import io.quorate.agent.backup.BackupSchedule;
 import io.quorate.agent.bootstrap.BootstrapResult;
 import io.quorate.agent.cli.Version;
@@ -259,12 +259,11 @@ public final class Agent implements AutoCloseable {
         var retained = opened(new RetainedService(local.context(), views, operations));
         var roles = opened(new StandbyClusterService(self, local.context(), log, views::now, router, journal));
         var support = new SupportService(source, views, new OperatorCommands(log, journal));
-BindableService pools = clients.service();
-openApi(channels, peers, restarts, images, cluster, schedule, access, retained, down, roles, support, pools);
-        openClientListeners(
-                clients,
-                () -> new NodeSnapshots(identity(), exchange, clock, log, views, clients::isLoadBalanced),
-                views);
+        var pools = clients.service();
+        openApi(channels, peers, restarts, images, cluster, schedule, access, retained, down, roles, support, pools);
+        Supplier<NodeSnapshots> snapshots =
+                () -> new NodeSnapshots(identity(), exchange, clock, log, views, clients::isLoadBalanced);
+        openClientListeners(clients, snapshots, views);
         opened(space).start(loop, () -> isServerStarting(log, exchange));
         opened(new HealthMonitor(self, health, views::now, router, journal)).start();
         opened(FailoverWarmUp.start(views::now));

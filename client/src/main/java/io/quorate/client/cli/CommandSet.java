@@ -181,7 +181,7 @@ final class CommandSet {
             case "uri" -> new UriCommand(invocation);
             case "follow" -> new FollowCommand(invocation);
             case "support-bundle" -> new SupportBundleCommand(invocation);
-case "completion" -> new CompletionCommand(invocation);
+            case "completion" -> new CompletionCommand(invocation);
             case "version" -> new VersionCommand(invocation);
             default ->
                 throw new IllegalArgumentException(

@@ -1,22 +1,23 @@
 package io.quorate.deploy.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import java.util.Map;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Tag;
-import java.nio.file.Path;
-import java.util.List;
-import java.nio.file.Files;
-import java.io.IOException;
-import java.time.Duration;
-import java.util.Collections;
-import java.util.ArrayList;
-import java.util.TreeMap;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** Plants secrets in every kind of configuration of a real node, and searches its support bundles for them. */
 @Tag("slow")
@@ -69,8 +70,11 @@ class SupportBundleIT {
         assumeTrue(NodeNetwork.obstacle().isEmpty());
         try (FreshHosts hosts = new FreshHosts(List.of("n1", "n2"))) {
             List<String> secrets = plant(hosts);
-            hosts.awaitThat("the status quotes a secret", TIMEOUT, () -> hosts.type("n1", "clusterctl status -o json").stdout().contains("zq7"));
-            System.out.println("EVENTS " + run(hosts, "clusterctl events -o json", 0).contains("zq7")); // DEBUG
+            hosts.awaitThat(
+                    "the status quotes a secret",
+                    TIMEOUT,
+                    () -> hosts.type("n1", "clusterctl status -o json").stdout().contains("zq7"));
+
             assertThat(hosts.log("n1")).content().contains("zq7environment", "zq7cipher", "zq7application");
 
             Map<String, String> all = bundle(hosts, "all.zip", 0, secrets);
@@ -84,8 +88,10 @@ class SupportBundleIT {
             assertThat(all.get("n1/agent.log")).contains("the first primary has no data yet: run initdb");
             assertThat(all.get("n1/events.json")).contains("hook_failed");
 
-            assertThat(run(hosts, "clusterctl support-bundle --file $HOME/all.zip", 2)).contains("expected a new file");
-            assertThat(run(hosts, "clusterctl --access $HOME/viewer.pem support-bundle --file $HOME/viewer.zip", 1)).contains("viewer");
+            assertThat(run(hosts, "clusterctl support-bundle --file $HOME/all.zip", 2))
+                    .contains("expected a new file");
+            assertThat(run(hosts, "clusterctl --access $HOME/viewer.pem support-bundle --file $HOME/viewer.zip", 1))
+                    .contains("viewer");
             assertThat(hosts.log("n1").resolveSibling("viewer.zip")).doesNotExist();
 
             hosts.stop("n2");
@@ -97,26 +103,40 @@ class SupportBundleIT {
 
     /** Creates the cluster, and returns the planted secrets and the generated ones. */
     private static List<String> plant(FreshHosts hosts) {
-        String join = run(hosts, "quorate-agent init demo n1=" + hosts.address("n1") + " n2=" + hosts.address("n2") + " --witness n2", 0)
-                .lines().filter(line -> line.startsWith("quorate-agent join")).findFirst().orElseThrow();
+        String join = run(
+                        hosts,
+                        "quorate-agent init demo n1=" + hosts.address("n1") + " n2=" + hosts.address("n2")
+                                + " --witness n2",
+                        0)
+                .lines()
+                .filter(line -> line.startsWith("quorate-agent join"))
+                .findFirst()
+                .orElseThrow();
         run(hosts, "address=" + hosts.address("n1") + "\n" + BEFORE_START, 0);
         hosts.useAsWitness("n2");
         assertThat(hosts.type("n2", join).exitCode()).isZero();
         hosts.startService("n2");
         hosts.await("the primary is running", TIMEOUT, now -> now.isHealthy(0));
-        run(hosts, "quorate-agent access monitoring --viewer --file $HOME/viewer.pem; echo '# " + join + "' >> $QUORATE_CONFIG", 0);
+        run(
+                hosts,
+                "quorate-agent access monitoring --viewer --file $HOME/viewer.pem; echo '# " + join
+                        + "' >> $QUORATE_CONFIG",
+                0);
         run(hosts, CLUSTER_WIDE, 0);
         run(hosts, LOCAL, 0);
         List<String> secrets = new ArrayList<>(PLANTED);
         secrets.add(join.substring(join.lastIndexOf('.') + 1));
-        secrets.addAll(run(hosts, "grep -rhE '^[A-Za-z0-9+/=_-]{16,}$' $HOME/n1/etc/secrets $HOME/n?/state/tls", 0).lines().filter(line -> !line.isBlank()).toList());
+        secrets.addAll(run(hosts, "grep -rhE '^[A-Za-z0-9+/=_-]{16,}$' $HOME/n1/etc/secrets $HOME/n?/state/tls", 0)
+                .lines()
+                .filter(line -> !line.isBlank())
+                .toList());
         return secrets;
     }
 
-    private static Map<String, String> bundle(FreshHosts hosts, String name, int exitCode, List<String> secrets) throws IOException {
+    private static Map<String, String> bundle(FreshHosts hosts, String name, int exitCode, List<String> secrets)
+            throws IOException {
         Path file = hosts.log("n1").resolveSibling(name);
         run(hosts, "umask 0; clusterctl support-bundle --file " + file, exitCode);
-        run(hosts, "cp " + file + " /tmp/initdb-" + name, 0); // DEBUG
         assertThat(Files.getPosixFilePermissions(file)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
         Map<String, String> files = new TreeMap<>();
         try (ZipFile zip = new ZipFile(file.toFile())) {

@@ -1,8 +1,8 @@
 package io.quorate.agent.adoption;
 
 import java.util.Optional;
-import java.util.regex.MatchResult;
 import java.util.Set;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
@@ -48,8 +48,8 @@ public final class LikelySecrets {
         return LINE.matcher(line).find();
     }
 
-/** Returns the position in a line of text from which it appears to contain a secret. */
-public static Optional<Integer> startIn(String line) {
-return VALUE.matcher(line).results().findFirst().map(MatchResult::start);
-}
+    /** Returns the position in a line of text from which it appears to contain a secret. */
+    public static Optional<Integer> startIn(String line) {
+        return VALUE.matcher(line).results().findFirst().map(MatchResult::start);
+    }
 }

@@ -1,23 +1,23 @@
 package io.quorate.agent.api;
 
-import io.quorate.agent.config.ConfigSource;
-import io.quorate.agent.observation.ClusterView;
-import io.quorate.agent.rpc.OperatorCommands;
-import java.util.List;
-import io.quorate.agent.support.WordFilter;
-import io.quorate.agent.support.SupportFiles;
-import io.quorate.agent.decision.operator.AnswerSource;
-import io.quorate.agent.rpc.GrpcResponses;
-import java.io.IOException;
-import java.util.Set;
-import java.time.Duration;
-import io.quorate.agent.rpc.ClusterViews;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.grpc.stub.StreamObserver;
+import io.quorate.agent.config.ConfigSource;
+import io.quorate.agent.decision.operator.AnswerSource;
+import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.rpc.ClusterViews;
+import io.quorate.agent.rpc.GrpcResponses;
+import io.quorate.agent.rpc.OperatorCommands;
+import io.quorate.agent.support.SupportFiles;
+import io.quorate.agent.support.WordFilter;
 import io.quorate.proto.v1.GetSupportDataRequest;
 import io.quorate.proto.v1.SupportData;
 import io.quorate.proto.v1.SupportServiceGrpc;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 
 /** Returns this node's part of a support bundle. It has a thread only during a call, which concurrent calls share. */
@@ -26,7 +26,8 @@ public final class SupportService extends SupportServiceGrpc.SupportServiceImplB
     private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
     /** The fields with versions and generated identifiers. All other text is filtered, including that of new fields. */
-    private static final Set<String> UNFILTERED = Set.of("incarnation", "agent_incarnation", "agent_version", "postgres_version", "stanza_id");
+    private static final Set<String> UNFILTERED =
+            Set.of("incarnation", "agent_incarnation", "agent_version", "postgres_version", "stanza_id");
 
     private final ConfigSource source;
     private final ClusterViews views;
@@ -57,7 +58,7 @@ public final class SupportService extends SupportServiceGrpc.SupportServiceImplB
         return data.putAllFiles(files.files()).build();
     }
 
-    private static void redact(Message.Builder message, WordFilter words) {
+    static void redact(Message.Builder message, WordFilter words) {
         message.getAllFields().forEach((field, value) -> {
             if (field.getType() == FieldDescriptor.Type.BYTES) {
                 message.clearField(field);

@@ -78,8 +78,8 @@ final class InitCommand implements Callable<Integer> {
     @Mixin
     private ObjectOptions objects = new ObjectOptions();
 
-@Mixin
-private InitdbOptions initdb = new InitdbOptions();
+    @Mixin
+    private InitdbOptions initdb = new InitdbOptions();
 
     @Mixin
     private StandbyClusterOptions standby = new StandbyClusterOptions();
@@ -189,7 +189,7 @@ private InitdbOptions initdb = new InitdbOptions();
         own.putAll(http.settings());
         own.putAll(paths.localClients(named.get(0)));
         own.putAll(objects.settings());
-own.putAll(initdb.settings());
+        own.putAll(initdb.settings());
         Optional<Source> source = standby.source(spec.commandLine());
         source.map(StandbyClusterOptions::settings).ifPresent(own::putAll);
         if (adopts) {
@@ -211,7 +211,7 @@ own.putAll(initdb.settings());
         plan.requireMembers(members);
         plan.requireSites(sites);
         objects.requireEffectIn(plan.config());
-initdb.requireEffectIn(plan, wanted.locations());
+        initdb.requireEffectIn(plan, wanted.locations());
         Stream.of(plan.warnings(), plan.machineWarnings(), http.warnings(plan.config()))
                 .flatMap(List::stream)
                 .forEach(warning -> err.println("warning: " + warning));

@@ -126,10 +126,11 @@ final class NodeFilePlan {
     }
 
     boolean hasValue(String path, String value) {
-return loaded.values().stream().anyMatch(each -> each.path().equals(path) && each.value().equals(value));
-}
+        return loaded.values().stream()
+                .anyMatch(each -> each.path().equals(path) && each.value().equals(value));
+    }
 
-boolean isNew() {
+    boolean isNew() {
         return text.isPresent();
     }
 

@@ -59,8 +59,12 @@ final class PathOptions {
             description = "PostgreSQL data directory. Default: the subdirectory data of --directory.")
     private @Nullable Path data;
 
-@Option(names = "--wal-directory", paramLabel = "DIR", description = "Existing directory for the WAL, usually on its own volume. Default: none; a joining node uses the cluster's.")
-private @Nullable Path wal;
+    @Option(
+            names = "--wal-directory",
+            paramLabel = "DIR",
+            description =
+                    "Existing directory for the WAL, usually on its own volume. Default: none; a joining node uses the cluster's.")
+    private @Nullable Path wal;
 
     @Option(
             names = "--listen",
@@ -107,7 +111,8 @@ private @Nullable Path wal;
                 (secrets == null ? beside.resolve("secrets") : secrets).toAbsolutePath(),
                 Files.isWritable(run) ? Optional.of(run.resolve(leaseName(base))) : Optional.empty(),
                 (data == null ? base.resolve("data") : data).toAbsolutePath(),
-                host == null ? ownHost(Address.parse(self.apiAddress())) : Optional.of(host), Optional.ofNullable(wal).map(path -> path.toAbsolutePath().normalize()));
+                host == null ? ownHost(Address.parse(self.apiAddress())) : Optional.of(host),
+                Optional.ofNullable(wal).map(path -> path.toAbsolutePath().normalize()));
     }
 
     /**

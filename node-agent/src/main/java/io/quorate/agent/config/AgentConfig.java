@@ -1,9 +1,9 @@
 package io.quorate.agent.config;
 
-import io.quorate.agent.postgres.InitdbConfig;
 import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.NodeIdentity;
+import io.quorate.agent.postgres.InitdbConfig;
 import io.quorate.agent.postgres.LocalClients;
 import io.quorate.agent.postgres.ReservedSpace;
 import io.quorate.agent.postgres.ResponseTimeouts;
@@ -147,7 +147,8 @@ public record AgentConfig(
                 server.timeouts(),
                 hooks.onRoleChange(),
                 server.log(),
-                new LocalClients(server.hasLocalClients(), isPortShared(server.listen())), server.initdb());
+                new LocalClients(server.hasLocalClients(), isPortShared(server.listen())),
+                server.initdb());
     }
 
     /** Returns true if a peer uses this node's port on another loopback address, and therefore on this host. */
@@ -254,5 +255,6 @@ public record AgentConfig(
             long cloneMaxRate,
             ResponseTimeouts timeouts,
             ServerLogConfig log,
-            boolean hasLocalClients, InitdbConfig initdb) {}
+            boolean hasLocalClients,
+            InitdbConfig initdb) {}
 }

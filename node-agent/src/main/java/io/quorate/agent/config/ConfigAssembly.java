@@ -1,6 +1,5 @@
 package io.quorate.agent.config;
 
-import io.quorate.agent.postgres.InitdbConfig;
 import io.quorate.agent.config.AgentConfig.Directories;
 import io.quorate.agent.config.AgentConfig.ListenAddresses;
 import io.quorate.agent.config.AgentConfig.PostgresConfig;
@@ -8,6 +7,7 @@ import io.quorate.agent.config.AgentConfig.RaftSettings;
 import io.quorate.agent.config.LoadedConfig.EffectiveValue;
 import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.pki.NodeIdentity;
+import io.quorate.agent.postgres.InitdbConfig;
 import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.agent.postgres.ServerLogConfig;
 import io.quorate.consensus.model.ClusterSettings;
@@ -185,7 +185,12 @@ final class ConfigAssembly {
                 new ResponseTimeouts(
                         values.get(Schema.POSTGRES_UNRESPONSIVE_TIMEOUT), values.get(Schema.POSTGRES_OVERLOAD_TIMEOUT)),
                 ServerLogConfig.of(values.find(Schema.POSTGRES_LOG), values.find(Schema.POSTGRES_LOG_MAX_SIZE)),
-                values.get(Schema.POSTGRES_LOCAL_CLIENTS), new InitdbConfig(values.get(Schema.POSTGRES_LOCALE), values.get(Schema.POSTGRES_ENCODING), values.get(Schema.POSTGRES_WAL_SEGMENT_SIZE), values.find(Schema.POSTGRES_WAL_DIRECTORY)));
+                values.get(Schema.POSTGRES_LOCAL_CLIENTS),
+                new InitdbConfig(
+                        values.get(Schema.POSTGRES_LOCALE),
+                        values.get(Schema.POSTGRES_ENCODING),
+                        values.get(Schema.POSTGRES_WAL_SEGMENT_SIZE),
+                        values.find(Schema.POSTGRES_WAL_DIRECTORY)));
     }
 
     private List<EffectiveValue> effective() {

@@ -44,7 +44,8 @@ final class DirectoryRules {
     private static boolean isForbidden(Named inner, Named outer, UnaryOperator<Path> resolved) {
         Path innerPath = resolved.apply(inner.path());
         Path outerPath = resolved.apply(outer.path());
-        boolean mayContain = outer.setting().equals(Schema.STATE_DIRECTORY) || outer.setting().equals(Schema.POSTGRES_WAL_DIRECTORY);
+        boolean mayContain = outer.setting().equals(Schema.STATE_DIRECTORY)
+                || outer.setting().equals(Schema.POSTGRES_WAL_DIRECTORY);
         return mayContain ? innerPath.equals(outerPath) : innerPath.startsWith(outerPath);
     }
 }

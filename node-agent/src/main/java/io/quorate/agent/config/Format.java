@@ -62,8 +62,9 @@ record Format<T>(Class<T> type, String unit, String expected, Function<String, T
             text -> BackupPlan.of(Map.of("backup.stanza", text)).orElseThrow().stanza());
     static final Format<Long> RATE = new Format<>(
             Long.class, "size per second (MB, GB), or off", CloneOptions.RATE_RULE, CloneOptions::bytesPerSecond);
-    static final Format<Long> SEGMENT_SIZE = new Format<>(Long.class, "size (MB, GB)", "a power of two from 1MB to 1GB, such as 64MB", Format::segmentSize);
-static final Format<Path> PATH =
+    static final Format<Long> SEGMENT_SIZE = new Format<>(
+            Long.class, "size (MB, GB)", "a power of two from 1MB to 1GB, such as 64MB", Format::segmentSize);
+    static final Format<Path> PATH =
             new Format<>(Path.class, "absolute path", "an absolute path, such as /var/lib/quorate", Format::path);
     static final Format<String> LOG = new Format<>(
             String.class,
@@ -148,20 +149,24 @@ static final Format<Path> PATH =
     }
 
     /** Returns the format for the name of a locale or an encoding. {@link InitdbChecks} checks that it exists. */
-static Format<String> nameLike(String example) {
- return new Format<>(String.class, "name", "a name such as " + example, text -> {
-  if (!text.matches("[A-Za-z][A-Za-z0-9_.@-]{0,62}")) { throw new IllegalArgumentException(text); }
-  return text;
- });
-}
+    static Format<String> nameLike(String example) {
+        return new Format<>(String.class, "name", "a name such as " + example, text -> {
+            if (!text.matches("[A-Za-z][A-Za-z0-9_.@-]{0,62}")) {
+                throw new IllegalArgumentException(text);
+            }
+            return text;
+        });
+    }
 
-private static long segmentSize(String text) {
- long size = within(bytes(text), 1L << 20, 1L << 30);
- if (Long.bitCount(size) != 1) { throw new IllegalArgumentException(text); }
- return size;
-}
+    private static long segmentSize(String text) {
+        long size = within(bytes(text), 1L << 20, 1L << 30);
+        if (Long.bitCount(size) != 1) {
+            throw new IllegalArgumentException(text);
+        }
+        return size;
+    }
 
-private static long bytes(String text) {
+    private static long bytes(String text) {
         Matcher matcher = SIZE_TEXT.matcher(text);
         if (!matcher.matches()) {
             throw new IllegalArgumentException(text);

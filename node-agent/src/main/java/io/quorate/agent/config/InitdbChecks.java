@@ -1,16 +1,17 @@
 package io.quorate.agent.config;
 
-import java.util.ArrayList;
-import java.nio.file.Path;
-import io.quorate.agent.postgres.InitdbConfig;
-import java.util.List;
-import java.time.Duration;
-import java.io.IOException;
-import java.util.Optional;
-import java.nio.file.Files;
-import io.quorate.agent.os.Programs;
 import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.os.Programs;
+import io.quorate.agent.postgres.InitdbConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+
 /**
  * Checks the locale, the encoding and the WAL directory of a new node. They are not checked at a start, because an
  * agent whose WAL volume has failed must still vote.
@@ -32,21 +33,29 @@ final class InitdbChecks {
                         + "\": expected an existing directory that the agent's user can write to. Mount its volume and"
                         + " change its owner (chown), or specify another --wal-directory"));
         if (!wanted.arguments().equals(InitdbConfig.DEFAULT.arguments())) {
-            postgres.binaries().flatMap(binaries -> refusal(binaries, wanted)).ifPresent(reason -> failures.add(
-                    "postgres.locale, postgres.encoding: cannot use locale \"" + wanted.locale() + "\" with encoding \"" + wanted.encoding()
-                    + "\": expected a locale that 'locale -a' lists, and a server encoding that matches it (" + reason + ")"));
+            postgres.binaries()
+                    .flatMap(binaries -> refusal(binaries, wanted))
+                    .ifPresent(reason -> failures.add("postgres.locale, postgres.encoding: cannot use locale \""
+                            + wanted.locale() + "\" with encoding \"" + wanted.encoding()
+                            + "\": expected a locale that 'locale -a' lists, and a server encoding that matches it ("
+                            + reason + ")"));
         }
         return failures;
     }
 
     private static Optional<String> refusal(Path binaries, InitdbConfig wanted) {
-        List<String> command = new ArrayList<>(List.of(binaries.resolve("initdb").toString(), "-D", NO_DIRECTORY));
+        List<String> command =
+                new ArrayList<>(List.of(binaries.resolve("initdb").toString(), "-D", NO_DIRECTORY));
         command.addAll(wanted.arguments());
         try {
             ProgramRun run = new Programs().run(command, Map.of(), TIMEOUT);
             return run.output().contains(NO_DIRECTORY)
                     ? Optional.empty()
-                    : run.output().lines().filter(line -> line.startsWith("initdb: ")).findFirst().or(() -> Optional.of("initdb " + run.summary()));
+                    : run.output()
+                            .lines()
+                            .filter(line -> line.startsWith("initdb: "))
+                            .findFirst()
+                            .or(() -> Optional.of("initdb " + run.summary()));
         } catch (IOException e) {
             return Optional.of("could not run initdb: " + e.getMessage());
         } catch (InterruptedException e) {
@@ -63,7 +72,9 @@ final class InitdbChecks {
                 Object device = Files.getAttribute(directory, "unix:dev");
                 boolean isShared = device.equals(Files.getAttribute(Paths.nearest(postgres.data()), "unix:dev"))
                         || device.equals(Files.getAttribute(Path.of("/"), "unix:dev"));
-                return isShared ? Optional.of(subject + "is not on a separate volume: check that its volume is mounted") : Optional.empty();
+                return isShared
+                        ? Optional.of(subject + "is not on a separate volume: check that its volume is mounted")
+                        : Optional.empty();
             } catch (IOException e) {
                 return Optional.of(subject + "could not be checked: " + e);
             }

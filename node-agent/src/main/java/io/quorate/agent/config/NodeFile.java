@@ -84,11 +84,17 @@ public record NodeFile(
      * @param host the host to listen on; empty to use the host at which the other nodes reach this node
      */
     public record Locations(
-            Path state, Path raft, Path secrets, Optional<Path> lease, Path data, Optional<String> host, Optional<Path> wal) {
-public Locations(Path state, Path raft, Path secrets, Optional<Path> lease, Path data, Optional<String> host) {
-this(state, raft, secrets, lease, data, host, Optional.empty());
-}
-}
+            Path state,
+            Path raft,
+            Path secrets,
+            Optional<Path> lease,
+            Path data,
+            Optional<String> host,
+            Optional<Path> wal) {
+        public Locations(Path state, Path raft, Path secrets, Optional<Path> lease, Path data, Optional<String> host) {
+            this(state, raft, secrets, lease, data, host, Optional.empty());
+        }
+    }
 
     /** Returns a copy with those of the given settings that this file does not have yet. */
     public NodeFile withDefaults(Map<String, String> defaults) {
@@ -150,7 +156,7 @@ this(state, raft, secrets, lease, data, host, Optional.empty());
         });
         if (self.isData()) {
             settings.put(Schema.POSTGRES_DATA.path(), locations.data().toString());
-locations.wal().ifPresent(wal -> settings.put(Schema.POSTGRES_WAL_DIRECTORY.path(), wal.toString()));
+            locations.wal().ifPresent(wal -> settings.put(Schema.POSTGRES_WAL_DIRECTORY.path(), wal.toString()));
             locations
                     .host()
                     .ifPresent(host ->

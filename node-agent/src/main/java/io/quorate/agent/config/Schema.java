@@ -1,7 +1,7 @@
 package io.quorate.agent.config;
 
-import io.quorate.agent.postgres.InitdbConfig;
 import io.quorate.agent.observation.CrashPolicy;
+import io.quorate.agent.postgres.InitdbConfig;
 import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.Durability;
@@ -56,11 +56,15 @@ final class Schema {
 
     static final Setting<Path> POSTGRES_DATA =
             Setting.optional("postgres.data", Scope.NODE, Format.PATH, "none, required unless kind is witness");
-    static final Setting<Path> POSTGRES_WAL_DIRECTORY = Setting.optional("postgres.wal_directory", Scope.FILE, Format.PATH, "none, the WAL stays on its current volume");
-static final Setting<Long> POSTGRES_WAL_SEGMENT_SIZE = Setting.defaulted("postgres.wal_segment_size", Scope.SHARED, Format.SEGMENT_SIZE, "16MB");
-static final Setting<String> POSTGRES_LOCALE = Setting.defaulted("postgres.locale", Scope.SHARED, Format.nameLike("en_US.UTF-8"), InitdbConfig.DEFAULT.locale());
-static final Setting<String> POSTGRES_ENCODING = Setting.defaulted("postgres.encoding", Scope.SHARED, Format.nameLike("LATIN1"), InitdbConfig.DEFAULT.encoding());
-static final Setting<Path> POSTGRES_BINARIES = Setting.derived(
+    static final Setting<Path> POSTGRES_WAL_DIRECTORY = Setting.optional(
+            "postgres.wal_directory", Scope.FILE, Format.PATH, "none, the WAL stays on its current volume");
+    static final Setting<Long> POSTGRES_WAL_SEGMENT_SIZE =
+            Setting.defaulted("postgres.wal_segment_size", Scope.SHARED, Format.SEGMENT_SIZE, "16MB");
+    static final Setting<String> POSTGRES_LOCALE = Setting.defaulted(
+            "postgres.locale", Scope.SHARED, Format.nameLike("en_US.UTF-8"), InitdbConfig.DEFAULT.locale());
+    static final Setting<String> POSTGRES_ENCODING = Setting.defaulted(
+            "postgres.encoding", Scope.SHARED, Format.nameLike("LATIN1"), InitdbConfig.DEFAULT.encoding());
+    static final Setting<Path> POSTGRES_BINARIES = Setting.derived(
             "postgres.binaries",
             Scope.PROGRAM,
             Format.PATH,
@@ -206,7 +210,11 @@ static final Setting<Path> POSTGRES_BINARIES = Setting.derived(
             HTTP_KEY_FILE,
             LOAD_BALANCE,
             TRANSPORT,
-            POSTGRES_DATA, POSTGRES_WAL_DIRECTORY, POSTGRES_WAL_SEGMENT_SIZE, POSTGRES_LOCALE, POSTGRES_ENCODING,
+            POSTGRES_DATA,
+            POSTGRES_WAL_DIRECTORY,
+            POSTGRES_WAL_SEGMENT_SIZE,
+            POSTGRES_LOCALE,
+            POSTGRES_ENCODING,
             POSTGRES_BINARIES,
             POSTGRES_LISTEN,
             POSTGRES_LOCAL_CLIENTS,

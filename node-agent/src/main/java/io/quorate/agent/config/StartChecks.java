@@ -1,6 +1,5 @@
 package io.quorate.agent.config;
 
-import java.util.stream.Stream;
 import io.quorate.agent.config.AgentConfig.Directories;
 import io.quorate.agent.config.AgentConfig.PostgresConfig;
 import io.quorate.agent.os.LockFile;
@@ -22,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -87,7 +87,7 @@ public final class StartChecks {
         checks.writable(Schema.SECRETS_DIRECTORY.path(), config.directories().secrets());
         checks.directories();
         config.postgres().ifPresent(checks::server);
-config.postgres().ifPresent(server -> checks.failures.addAll(InitdbChecks.failures(server, checks.machine)));
+        config.postgres().ifPresent(server -> checks.failures.addAll(InitdbChecks.failures(server, checks.machine)));
         checks.addresses();
         return List.copyOf(checks.failures);
     }
@@ -139,7 +139,10 @@ config.postgres().ifPresent(server -> checks.failures.addAll(InitdbChecks.failur
      * because the database matters more than its health checks. Also warns of a WAL volume that may not be mounted.
      */
     public static List<String> warnings(AgentConfig config) {
-        return Stream.concat(new StartChecks(config, new ThisMachine()).clientPorts().stream(), config.postgres().flatMap(InitdbChecks::warning).stream()).toList();
+        return Stream.concat(
+                        new StartChecks(config, new ThisMachine()).clientPorts().stream(),
+                        config.postgres().flatMap(InitdbChecks::warning).stream())
+                .toList();
     }
 
     /**
@@ -230,8 +233,10 @@ config.postgres().ifPresent(server -> checks.failures.addAll(InitdbChecks.failur
         List<DirectoryRules.Named> named = new ArrayList<>();
         own.forEach((setting, path) -> named.add(new DirectoryRules.Named(setting, path)));
         config.postgres().ifPresent(server -> named.add(new DirectoryRules.Named(Schema.POSTGRES_DATA, server.data())));
-        config.postgres().flatMap(server -> server.initdb().walDirectory()).ifPresent(wal -> named.add(new DirectoryRules.Named(Schema.POSTGRES_WAL_DIRECTORY, wal)));
-DirectoryRules.overlaps(named, Paths::withLinksFollowed)
+        config.postgres()
+                .flatMap(server -> server.initdb().walDirectory())
+                .ifPresent(wal -> named.add(new DirectoryRules.Named(Schema.POSTGRES_WAL_DIRECTORY, wal)));
+        DirectoryRules.overlaps(named, Paths::withLinksFollowed)
                 .forEach(overlap -> failures.add(overlap.setting().path() + ": " + overlap.message()));
     }
 

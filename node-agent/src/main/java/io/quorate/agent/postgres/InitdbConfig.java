@@ -1,10 +1,11 @@
 package io.quorate.agent.postgres;
 
-import java.util.TreeMap;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+
 /**
  * The choices for new data directories. Only the first initdb of a cluster uses the locale, the encoding and the
  * segment size, because every later data directory takes them from the existing data.

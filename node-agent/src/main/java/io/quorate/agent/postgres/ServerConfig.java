@@ -50,7 +50,8 @@ public record ServerConfig(
         ResponseTimeouts timeouts,
         Optional<Path> roleHook,
         ServerLogConfig log,
-        LocalClients localClients, InitdbConfig initdb) {
+        LocalClients localClients,
+        InitdbConfig initdb) {
 
     /** Creates the configuration of an agent without TLS and with the default timeouts. */
     public ServerConfig(
@@ -90,7 +91,8 @@ public record ServerConfig(
                 ResponseTimeouts.DEFAULT,
                 Optional.empty(),
                 ServerLogConfig.DEFAULT,
-                LocalClients.DISABLED, InitdbConfig.DEFAULT);
+                LocalClients.DISABLED,
+                InitdbConfig.DEFAULT);
     }
 
     /** Returns the host at which the agent reaches its own server over TCP, as the other nodes do. */

@@ -1,11 +1,11 @@
 package io.quorate.agent.service;
 
-import java.util.stream.Collectors;
 import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import java.nio.charset.Charset;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.stream.Collectors;
 
 /**
  * Keeps the newest log entries in memory for a support bundle. The agent's user usually cannot read the journal, and a
@@ -24,14 +24,20 @@ public final class RecentLog extends PatternLayoutEncoder {
     }
 
     static synchronized void add(byte[] entry) {
-        if (entry.length > MAX_BYTES / 2) { return; }
+        if (entry.length > MAX_BYTES / 2) {
+            return;
+        }
         ENTRIES.addLast(entry);
         size += entry.length;
-        while (size > MAX_BYTES) { size -= ENTRIES.removeFirst().length; }
+        while (size > MAX_BYTES) {
+            size -= ENTRIES.removeFirst().length;
+        }
     }
 
     /** Returns the entries, oldest first. They may contain secrets. */
     public static synchronized String text() {
-        return ENTRIES.stream().map(entry -> new String(entry, Charset.defaultCharset())).collect(Collectors.joining());
+        return ENTRIES.stream()
+                .map(entry -> new String(entry, Charset.defaultCharset()))
+                .collect(Collectors.joining());
     }
 }

@@ -1,23 +1,26 @@
 package io.quorate.agent.support;
 
-import io.quorate.common.HbaTokens;
 import io.quorate.agent.adoption.LikelySecrets;
-import java.util.List;
-import java.util.stream.Collectors;
+import io.quorate.common.HbaTokens;
 import java.util.ArrayList;
-import java.util.stream.Stream;
+import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
 /**
  * Redacts PostgreSQL's configuration. Comments are never copied, and each omitted value is also removed from free text
  * that is filtered afterwards.
  */
 record ConfigFilter(WordFilter words) {
     /** Matches the parameters whose values are names, addresses, paths or schedules, and never commands or logins. */
-    private static final Pattern HARMLESS_NAME = Pattern.compile("cluster_name|listen_addresses|data_directory|(hba|ident)_file"
-            + "|unix_socket_directories|synchronous_standby_names|synchronized_standby_slots|primary_slot_name"
-            + "|(shared|session|local)_preload_libraries|(log_)?timezone|datestyle|default_text_search_config"
-            + "|lc_(messages|monetary|numeric|time)|log_(destination|directory|filename)|ssl_(cert|key|ca|crl)_file"
-            + "|include(_dir|_if_exists)?|quorate\\.epoch|backup\\.(stanza|repository|config|full|incremental|proof|keep)");
+    private static final Pattern HARMLESS_NAME =
+            Pattern.compile("cluster_name|listen_addresses|data_directory|(hba|ident)_file"
+                    + "|unix_socket_directories|synchronous_standby_names|synchronized_standby_slots|primary_slot_name"
+                    + "|(shared|session|local)_preload_libraries|(log_)?timezone|datestyle|default_text_search_config"
+                    + "|lc_(messages|monetary|numeric|time)|log_(destination|directory|filename)|ssl_(cert|key|ca|crl)_file"
+                    + "|include(_dir|_if_exists)?|quorate\\.(epoch|upstream|reload|settings_version)"
+                    + "|backup\\.(stanza|repository|config|full|incremental|proof|keep)");
 
     /** Excludes the comment that a value without its closing quote would contain, and URLs with a login. */
     private static final Pattern PLAIN = Pattern.compile("[\\w ,./:*+%$\"()-]*");
@@ -34,8 +37,10 @@ record ConfigFilter(WordFilter words) {
         }
         // The name is filtered too, because any stray line is parsed as a name.
         String shown = words.knownTokens(name);
-        boolean isScalar = shown.equals(name) && !ANY_TEXT_NAME.matcher(name).matches()
-                && SCALAR.matcher(value).matches() && !LikelySecrets.isParameter(name, value);
+        boolean isScalar = shown.equals(name)
+                && !ANY_TEXT_NAME.matcher(name).matches()
+                && SCALAR.matcher(value).matches()
+                && !LikelySecrets.isParameter(name, value);
         if (isScalar || SWITCH.matcher(value).matches()) {
             return shown + " = '" + words.knownTokens(value) + "'";
         }
@@ -46,7 +51,10 @@ record ConfigFilter(WordFilter words) {
     /** Returns the rules of pg_hba.conf or pg_ident.conf without the values of authentication options. */
     String rules(String text) {
         return Stream.of(text.replaceAll(HbaTokens.CONTINUATION, "").split("\n", -1))
-                .map(this::rule).filter(rule -> !rule.isEmpty()).map(rule -> rule + "\n").collect(Collectors.joining());
+                .map(this::rule)
+                .filter(rule -> !rule.isEmpty())
+                .map(rule -> rule + "\n")
+                .collect(Collectors.joining());
     }
 
     private String rule(String line) {

@@ -1,18 +1,18 @@
 package io.quorate.agent.support;
 
-import java.nio.file.Path;
-import io.quorate.consensus.model.NodeId;
-import java.util.function.Consumer;
-import java.util.List;
 import io.quorate.common.ProblemCode;
-import java.util.stream.Stream;
-import java.nio.file.Files;
-import java.io.IOException;
-import java.util.Collections;
+import io.quorate.consensus.model.NodeId;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
@@ -22,14 +22,20 @@ final class ProgramTexts {
 
     static void forEach(Consumer<String> action) throws IOException {
         for (Class<?> ofModule : List.of(ProgramTexts.class, NodeId.class, ProblemCode.class)) {
-            Path module = Path.of(URI.create(ofModule.getProtectionDomain().getCodeSource().getLocation().toString()));
-            if (Files.isDirectory(module)) { readDirectory(module, action); } else { readJar(module, action); }
+            Path module = Path.of(URI.create(
+                    ofModule.getProtectionDomain().getCodeSource().getLocation().toString()));
+            if (Files.isDirectory(module)) {
+                readDirectory(module, action);
+            } else {
+                readJar(module, action);
+            }
         }
     }
 
     private static void readDirectory(Path directory, Consumer<String> action) throws IOException {
         try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.filter(each -> each.toString().endsWith(".class")).toList()) {
+            for (Path file :
+                    files.filter(each -> each.toString().endsWith(".class")).toList()) {
                 readClass(Files.newInputStream(file), action);
             }
         }
@@ -38,7 +44,9 @@ final class ProgramTexts {
     private static void readJar(Path file, Consumer<String> action) throws IOException {
         try (ZipFile jar = new ZipFile(file.toFile())) {
             for (ZipEntry entry : Collections.list(jar.entries())) {
-                if (entry.getName().endsWith(".class")) { readClass(jar.getInputStream(entry), action); }
+                if (entry.getName().endsWith(".class")) {
+                    readClass(jar.getInputStream(entry), action);
+                }
             }
         }
     }
@@ -52,10 +60,12 @@ final class ProgramTexts {
                 int tag = in.readUnsignedByte();
                 switch (tag) {
                     case 1 -> {
-String text = in.readUTF();
-// Type signatures are most of the text, and only repeat class names.
-if (text.contains(" ") || !text.contains(";")) { action.accept(text); }
-}
+                        String text = in.readUTF();
+                        // Type signatures are most of the text, and only repeat class names.
+                        if (text.contains(" ") || !text.contains(";")) {
+                            action.accept(text);
+                        }
+                    }
                     case 7, 8, 16, 19, 20 -> in.skipNBytes(2);
                     case 15 -> in.skipNBytes(3);
                     case 3, 4, 9, 10, 11, 12, 17, 18 -> in.skipNBytes(4);

@@ -1,34 +1,34 @@
 package io.quorate.agent.support;
 
-import java.util.Collection;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import io.quorate.agent.postgres.datadir.ServerFiles;
-import io.quorate.agent.config.ConfigException;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.util.stream.Stream;
-import io.quorate.agent.os.RawText;
 import io.quorate.agent.config.AgentConfig;
-import java.util.regex.Pattern;
-import java.util.Map;
-import io.quorate.agent.postgres.ServerConfig;
-import io.quorate.agent.config.LoadedConfig;
-import io.quorate.agent.os.Programs;
-import io.quorate.consensus.model.PostgresSettings;
-import java.util.stream.Collectors;
-import java.util.List;
-import io.quorate.agent.postgres.config.ConfigTree;
-import java.io.IOException;
-import java.time.Duration;
-import io.quorate.agent.config.SecretFiles;
-import io.quorate.agent.service.RecentLog;
-import java.util.ArrayList;
-import java.util.TreeMap;
+import io.quorate.agent.config.ConfigException;
 import io.quorate.agent.config.ConfigSource;
+import io.quorate.agent.config.LoadedConfig;
+import io.quorate.agent.config.SecretFiles;
 import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.os.Programs;
+import io.quorate.agent.os.RawText;
+import io.quorate.agent.postgres.ServerConfig;
+import io.quorate.agent.postgres.config.ConfigTree;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.service.RecentLog;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Member;
+import io.quorate.consensus.model.PostgresSettings;
 import io.quorate.consensus.model.SettingsVersion;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Collects this node's configuration and log. No file is copied: each is parsed, and written again from its harmless
@@ -57,33 +57,49 @@ public final class SupportFiles {
     }
 
     /** Collects the files. Those that cannot be read are listed in {@code errors.txt}. */
-    public static SupportFiles collect(ConfigSource source, ClusterState state) throws IOException, InterruptedException {
+    public static SupportFiles collect(ConfigSource source, ClusterState state)
+            throws IOException, InterruptedException {
         SupportFiles all = new SupportFiles(new WordFilter());
         AgentConfig config = source.atStart().config();
         state.members().values().forEach(all::allow);
         all.add("agent-settings-at-start.txt", () -> all.agentSettings(source.atStart()));
         all.add("agent-settings.txt", () -> all.agentSettings(source.readAgain()));
-        if (config.postgres().isPresent()) { all.addServer(config.toServerSettings()); }
+        if (config.postgres().isPresent()) {
+            all.addServer(config.toServerSettings());
+        }
         all.add("cluster-settings.txt", () -> all.clusterSettings(state.settingsVersions()));
-        all.add("platform.txt", () -> Stream.of("java.vendor", "java.version", "os.name", "os.version", "os.arch")
-                .map(name -> name + ": " + System.getProperty(name) + "\n").collect(Collectors.joining()));
+        all.add(
+                "platform.txt",
+                () -> Stream.of("java.vendor", "java.version", "os.name", "os.version", "os.arch")
+                        .map(name -> name + ": " + System.getProperty(name) + "\n")
+                        .collect(Collectors.joining()));
         // Free text comes last, when the filter knows all configured values.
         all.add("agent.log", () -> all.words.apply(RecentLog.text()) + "\n");
-        if (!all.errors.isEmpty()) { all.add("errors.txt", () -> all.words.apply(String.join("\n", all.errors)) + "\n"); }
+        if (!all.errors.isEmpty()) {
+            all.add("errors.txt", () -> all.words.apply(String.join("\n", all.errors)) + "\n");
+        }
         return all;
     }
 
     /** Returns the redacted files by name. */
-    public Map<String, String> files() { return Map.copyOf(files); }
+    public Map<String, String> files() {
+        return Map.copyOf(files);
+    }
 
     /** Returns the filter for any other text of this node. */
-    public WordFilter words() { return words; }
+    public WordFilter words() {
+        return words;
+    }
 
     private void add(String name, Content content) {
         try {
             String text = content.read();
             int excess = text.length() - MAX_CHARACTERS;
-            files.put(name, excess <= 0 ? text : "# The beginning is omitted.\n" + text.substring(text.indexOf('\n', excess) + 1));
+            files.put(
+                    name,
+                    excess <= 0
+                            ? text
+                            : "# The beginning is omitted.\n" + text.substring(text.indexOf('\n', excess) + 1));
         } catch (IOException e) {
             errors.add(name + ": " + e);
         } catch (ConfigException e) {
@@ -93,15 +109,24 @@ public final class SupportFiles {
     }
 
     private void allow(Member member) {
-        words.allow(String.join(" ", member.id().name(), member.raftAddress(), member.apiAddress(), member.postgresAddress(), member.placement().site()));
+        words.allow(String.join(
+                " ",
+                member.id().name(),
+                member.raftAddress(),
+                member.apiAddress(),
+                member.postgresAddress(),
+                member.placement().site()));
     }
 
     private String agentSettings(LoadedConfig config) {
         StringBuilder text = new StringBuilder();
         for (LoadedConfig.EffectiveValue each : config.values()) {
             boolean isPlain = PLAIN_SETTING.matcher(each.value()).matches();
-            if (!isPlain) { words.deny(each.value()); }
-            text.append(each.path() + ": " + (isPlain ? each.value() : WordFilter.REMOVED) + "  # " + each.source() + "\n");
+            if (!isPlain) {
+                words.deny(each.value());
+            }
+            text.append(
+                    each.path() + ": " + (isPlain ? each.value() : WordFilter.REMOVED) + "  # " + each.source() + "\n");
         }
         words.allow(text.toString());
         return text.toString();
@@ -111,7 +136,9 @@ public final class SupportFiles {
         allowParameterNames(server.binaries());
         for (String name : SecretFiles.NAMES) {
             try {
-                words.deny(read(server.secrets().resolve(name)).replace("\uFEFF", "").strip());
+                words.deny(read(server.secrets().resolve(name))
+                        .replace("\uFEFF", "")
+                        .strip());
             } catch (IOException e) {
                 errors.add(e.toString());
             }
@@ -128,8 +155,17 @@ public final class SupportFiles {
     private void allowParameterNames(Path binaries) throws InterruptedException {
         try {
             Collection<String> lines = new ConcurrentLinkedQueue<>();
-ProgramRun run = new Programs().run(List.of(binaries.resolve("postgres").toString(), "--describe-config"), Map.of(), PROGRAM_TIMEOUT, lines::add);
-            if (run.isSuccess()) { lines.forEach(words::allow); } else { errors.add("postgres --describe-config " + run.summary()); }
+            ProgramRun run = new Programs()
+                    .run(
+                            List.of(binaries.resolve("postgres").toString(), "--describe-config"),
+                            Map.of(),
+                            PROGRAM_TIMEOUT,
+                            lines::add);
+            if (run.isSuccess()) {
+                lines.forEach(words::allow);
+            } else {
+                errors.add("postgres --describe-config " + run.summary());
+            }
         } catch (IOException e) {
             errors.add(e.toString());
         }
@@ -139,7 +175,9 @@ ProgramRun run = new Programs().run(List.of(binaries.resolve("postgres").toStrin
         requireReadable(file);
         StringBuilder text = new StringBuilder();
         for (ConfigTree.Line line : ConfigTree.linesOf(file)) {
-            text.append(filter.parameter(line.content().name(), RawText.readable(line.content().value())))
+            text.append(filter.parameter(
+                            line.content().name(),
+                            RawText.readable(line.content().value())))
                     .append("  # " + line.file().getFileName() + ":" + line.number() + "\n");
         }
         return text.toString();
@@ -150,8 +188,11 @@ ProgramRun run = new Programs().run(List.of(binaries.resolve("postgres").toStrin
         for (SettingsVersion version : versions) {
             PostgresSettings settings = version.settings();
             text.append("# Version " + version.number() + "\n");
-            settings.parameters().forEach((name, value) -> text.append(filter.parameter(name, value)).append('\n'));
-            text.append(filter.rules(String.join("\n", settings.hbaLines()))).append(filter.rules(String.join("\n", settings.identLines())));
+            settings.parameters()
+                    .forEach((name, value) ->
+                            text.append(filter.parameter(name, value)).append('\n'));
+            text.append(filter.rules(String.join("\n", settings.hbaLines())))
+                    .append(filter.rules(String.join("\n", settings.identLines())));
             settings.slots().forEach(slot -> words.allow(slot.name()));
         }
         return text.toString();

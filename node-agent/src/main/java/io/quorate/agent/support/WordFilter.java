@@ -1,19 +1,18 @@
 package io.quorate.agent.support;
 
+import io.quorate.agent.adoption.LikelySecrets;
+import java.io.IOException;
 import java.util.Collections;
-import java.util.StringTokenizer;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.Locale;
-import java.util.Comparator;
-import io.quorate.agent.adoption.LikelySecrets;
+import java.util.Set;
+import java.util.StringTokenizer;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import java.io.IOException;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.regex.Pattern;
-import java.util.regex.MatchResult;
-import java.util.regex.Matcher;
 
 /**
  * Redacts free text, such as logs, events and problems. These quote rejected and former settings and the output of
@@ -30,26 +29,29 @@ public final class WordFilter {
     private static final Pattern TOKEN = Pattern.compile("\\S+");
     private static final String SEPARATORS = " \t\r\n\1\2…!\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~";
     /** Keywords of PostgreSQL's configuration, and words of the operating system's error messages. */
-private static final String OTHER_WORDS = "ldap radius gss sspi pam bsd oauth cert md5 samehost samenet sameuser samerole"
- + " clientcert clientname ldapserver ldapport ldapscheme ldaptls ldapurl ldapprefix ldapsuffix ldapbasedn ldapbinddn"
- + " radiusservers radiusports posix sysv mmap fdatasync pglz lz4 zstd ddl mod"
- + " device permitted temporarily allocate exceeded broken route";
+    private static final String OTHER_WORDS =
+            "ldap radius gss sspi pam bsd oauth cert md5 samehost samenet sameuser samerole"
+                    + " clientcert clientname ldapserver ldapport ldapscheme ldaptls ldapurl ldapprefix ldapsuffix ldapbasedn ldapbinddn"
+                    + " radiusservers radiusports posix sysv mmap fdatasync pglz lz4 zstd ddl mod"
+                    + " device permitted temporarily allocate exceeded broken route";
 
-private static final Pattern KEY = Pattern.compile("[a-z_]{3,}=");
+    private static final Pattern KEY = Pattern.compile("[a-z_]{3,}=");
 
     /** Matches a quantity, or a part of a timestamp or of a backup label. */
     private static final Pattern NUMBER = Pattern.compile("\\d{1,20}(?:[kMGT]?B|[mu]?s|min|[hdZFDI]|T\\d{2,6}Z?)?");
 
     /** Matches an LSN or the name of a WAL file. */
-    private static final Pattern WAL = Pattern.compile("\\b(?:[0-9A-F]{1,5}/[0-9A-F]{1,8}|0000[0-9A-F]{4}(?:[0-9A-F]{16})?)\\b");
+    private static final Pattern WAL =
+            Pattern.compile("\\b(?:[0-9A-F]{1,5}/[0-9A-F]{1,8}|0000[0-9A-F]{4}(?:[0-9A-F]{16})?)\\b");
 
     private final Set<String> words = new HashSet<>();
-    private final Set<String> values = new TreeSet<>(Comparator.comparingInt(String::length).reversed().thenComparing(Comparator.naturalOrder()));
+    private final Set<String> values =
+            new TreeSet<>(Comparator.comparingInt(String::length).reversed().thenComparing(Comparator.naturalOrder()));
 
     /** Creates a filter that knows the words of Quorate's own messages. */
     WordFilter() throws IOException {
         ProgramTexts.forEach(this::allow);
-allow(OTHER_WORDS);
+        allow(OTHER_WORDS);
     }
 
     /** Adds the words of a text that cannot contain a secret. */
@@ -60,15 +62,26 @@ allow(OTHER_WORDS);
     /** Removes the value from all texts. A single known word is exempt, because the gaps would reveal it. */
     void deny(String value) {
         boolean isKnownWord = value.matches("[a-z]+") && words.contains(value);
-        if (value.length() >= SHORTEST_VALUE && !isKnownWord) { values.add(value); }
-// A command may be quoted in part, or with its placeholders replaced.
-wordsOf(value).filter(word -> word.length() >= SHORTEST_VALUE && !words.contains(word) && isKnown(word) && !word.matches("[A-Za-z]+")).forEach(values::add);
+        if (value.length() >= SHORTEST_VALUE && !isKnownWord) {
+            values.add(value);
+        }
+        // A command may be quoted in part, or with its placeholders replaced.
+        wordsOf(value)
+                .filter(word -> word.length() >= SHORTEST_VALUE
+                        && !words.contains(word)
+                        && isKnown(word)
+                        && !word.matches("[A-Za-z]+"))
+                .forEach(values::add);
     }
 
     /** Returns the text with everything replaced that is not known to be harmless. */
     public String apply(String text) {
         String rest = text;
-        for (String value : values) { if (rest.contains(value)) { rest = rest.replaceAll("(?<!\\p{Alnum})" + Pattern.quote(value) + "(?!\\p{Alnum})", REMOVED); } }
+        for (String value : values) {
+            if (rest.contains(value)) {
+                rest = rest.replaceAll("(?<!\\p{Alnum})" + Pattern.quote(value) + "(?!\\p{Alnum})", REMOVED);
+            }
+        }
         return rest.lines().map(this::line).collect(Collectors.joining("\n"));
     }
 
@@ -76,21 +89,27 @@ wordsOf(value).filter(word -> word.length() >= SHORTEST_VALUE && !words.contains
         String start = line.substring(0, Math.min(line.length(), MAX_LINE));
         int end = LikelySecrets.startIn(start).orElse(start.length());
         // Cut between tokens, because the beginning of a secret might pass as a word.
-        return end == line.length() ? knownTokens(line) : knownTokens(line.substring(0, line.lastIndexOf(' ', end) + 1)) + REMOVED;
+        return end == line.length()
+                ? knownTokens(line)
+                : knownTokens(line.substring(0, line.lastIndexOf(' ', end) + 1)) + REMOVED;
     }
 
     /** Replaces each token with an unknown word as a whole, so that no fragment of a password remains. */
     String knownTokens(String line) {
         return TOKEN.matcher(line).replaceAll(token -> {
-            if (isKnown(token.group())) { return "$0"; }
+            if (isKnown(token.group())) {
+                return "$0";
+            }
             Matcher key = KEY.matcher(token.group());
             return key.lookingAt() && isKnown(key.group()) ? key.group() + REMOVED : REMOVED;
         });
     }
 
     private boolean isKnown(String token) {
-        return token.chars().noneMatch(Character::isISOControl) && wordsOf(WAL.matcher(token).replaceAll("0"))
-                .allMatch(word -> words.contains(word.toLowerCase(Locale.ROOT)) || NUMBER.matcher(word).matches());
+        return token.chars().noneMatch(Character::isISOControl)
+                && wordsOf(WAL.matcher(token).replaceAll("0"))
+                        .allMatch(word -> words.contains(word.toLowerCase(Locale.ROOT))
+                                || NUMBER.matcher(word).matches());
     }
 
     private static Stream<String> wordsOf(String text) {

@@ -1,6 +1,5 @@
 package io.quorate.agent.transport;
 
-import io.quorate.proto.v1.SupportServiceGrpc;
 import static io.quorate.agent.pki.Caller.Role.INVITED;
 import static io.quorate.agent.pki.Caller.Role.NODE;
 import static io.quorate.agent.pki.Caller.Role.OPERATOR;
@@ -17,6 +16,7 @@ import io.quorate.proto.v1.RetainedServiceGrpc;
 import io.quorate.proto.v1.ScheduleServiceGrpc;
 import io.quorate.proto.v1.StandbyClusterServiceGrpc;
 import io.quorate.proto.v1.StandbyImageServiceGrpc;
+import io.quorate.proto.v1.SupportServiceGrpc;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
@@ -57,7 +57,7 @@ final class Permissions {
                         "GetBackups"));
         allow(EnumSet.of(OPERATOR, VIEWER), RetainedServiceGrpc.SERVICE_NAME, List.of("GetRetained"));
         allow(EnumSet.of(OPERATOR), RetainedServiceGrpc.SERVICE_NAME, List.of("DeleteRetained"));
-allow(EnumSet.of(OPERATOR), SupportServiceGrpc.SERVICE_NAME, List.of("GetSupportData"));
+        allow(EnumSet.of(OPERATOR), SupportServiceGrpc.SERVICE_NAME, List.of("GetSupportData"));
         allow(EnumSet.of(NODE, INVITED), ClusterServiceGrpc.SERVICE_NAME, List.of("Join"));
         // The coordinator also calls this method on each node.
         allow(EnumSet.of(NODE, OPERATOR), ClusterServiceGrpc.SERVICE_NAME, List.of("TrySettings"));

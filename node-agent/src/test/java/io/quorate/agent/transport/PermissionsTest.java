@@ -1,6 +1,5 @@
 package io.quorate.agent.transport;
 
-import io.quorate.proto.v1.SupportServiceGrpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.MethodDescriptor;
@@ -14,7 +13,9 @@ import io.quorate.proto.v1.PeerServiceGrpc;
 import io.quorate.proto.v1.PoolServiceGrpc;
 import io.quorate.proto.v1.RetainedServiceGrpc;
 import io.quorate.proto.v1.ScheduleServiceGrpc;
+import io.quorate.proto.v1.StandbyClusterServiceGrpc;
 import io.quorate.proto.v1.StandbyImageServiceGrpc;
+import io.quorate.proto.v1.SupportServiceGrpc;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -29,7 +30,9 @@ class PermissionsTest {
             AgentRestartServiceGrpc.getServiceDescriptor(),
             AccessServiceGrpc.getServiceDescriptor(),
             PeerServiceGrpc.getServiceDescriptor(),
-            RetainedServiceGrpc.getServiceDescriptor(), SupportServiceGrpc.getServiceDescriptor(),
+            RetainedServiceGrpc.getServiceDescriptor(),
+            SupportServiceGrpc.getServiceDescriptor(),
+            StandbyClusterServiceGrpc.getServiceDescriptor(),
             StandbyImageServiceGrpc.getServiceDescriptor(),
             PoolServiceGrpc.getServiceDescriptor());
 

@@ -1,6 +1,5 @@
 package io.quorate.agent.backup.engine;
 
-import io.quorate.agent.postgres.InitdbConfig;
 import io.quorate.agent.fencing.StartLock;
 import io.quorate.agent.os.DataDirectoryProcesses;
 import io.quorate.agent.os.FileTree;
@@ -9,6 +8,7 @@ import io.quorate.agent.os.ProcessWork;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.os.ServerProcesses;
+import io.quorate.agent.postgres.InitdbConfig;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
@@ -223,7 +223,7 @@ final class ScratchServer {
         boolean hasOwnLimit = DataDirectoryProbe.majorVersion(data).orElse(0) >= LIMITS_ORIGINS;
         settings.put(hasOwnLimit ? "max_active_replication_origins" : "max_replication_slots", MOST_ORIGINS);
         settings.put("log_timezone", "UTC");
-settings.putAll(InitdbConfig.walSizesFor(control.walSegmentBytes()));
+        settings.putAll(InitdbConfig.walSizesFor(control.walSegmentBytes()));
         settings.put("track_commit_timestamp", control.fields().getOrDefault("track_commit_timestamp setting", "off"));
         // The parameters may have been raised since the backup, so the current data's values count too.
         Optional<Path> current = Stream.concat(

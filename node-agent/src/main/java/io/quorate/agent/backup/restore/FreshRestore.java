@@ -1,7 +1,5 @@
 package io.quorate.agent.backup.restore;
 
-import io.quorate.agent.postgres.datadir.ServerFiles;
-import io.quorate.agent.postgres.rejoin.CloneLayout;
 import io.quorate.agent.backup.engine.RestoredData;
 import io.quorate.agent.backup.model.RecoveryPlan;
 import io.quorate.agent.backup.model.RecoveryResult;
@@ -19,6 +17,8 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.rejoin.CloneLayout;
 import io.quorate.agent.postgres.rejoin.RetainedDirectories;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -100,8 +100,8 @@ public final class FreshRestore {
             throw new OperationFailed("the data directory " + data + " is not empty; move its contents away first");
         }
         // Report a missing WAL volume before the backup is fetched.
-CloneLayout unusedLayout = CloneLayout.of(context.files(), context.settings(), List.of());
-Path staging = staging(context);
+        CloneLayout unusedLayout = CloneLayout.of(context.files(), context.settings(), List.of());
+        Path staging = staging(context);
         if (Files.exists(staging)) {
             boolean unused = new DataDirectoryProcesses(staging).killAll(KILL_TIMEOUT);
             FileTree.remove(staging);
@@ -125,8 +125,11 @@ Path staging = staging(context);
         }
         result.warnings().forEach(warning -> report.add("warning: " + warning));
         boolean takesOver = takeover.apply(staging, report::add, phases, deadline);
-        new RestoreLayout(context).moveWal(context.files(), new ServerFiles(staging, context.files().state()));
-context.writer().rename(staging, data);
+        new RestoreLayout(context)
+                .moveWal(
+                        context.files(),
+                        new ServerFiles(staging, context.files().state()));
+        context.writer().rename(staging, data);
         if (takesOver && source.isFormer()) {
             report.add(
                     "the stanza has since been used for other data, and does not accept WAL from the restored data; give the new cluster another stanza"

@@ -1,7 +1,7 @@
 package io.quorate.agent.backup.restore;
 
-import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.backup.engine.PgBackRest;
+import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;
@@ -34,8 +34,7 @@ final class RestoreLayout {
      * @param byOid the paths of the backup's tablespaces, by OID
      */
     List<String> arguments(Map<String, String> byOid) throws IOException, OperationFailed {
-        CloneLayout layout =
-                CloneLayout.of(context.files(), context.settings(), byOid.values());
+        CloneLayout layout = CloneLayout.of(context.files(), context.settings(), byOid.values());
         List<String> arguments = new ArrayList<>(PgBackRest.NO_LINK_OPTIONS);
         for (Map.Entry<String, String> each : byOid.entrySet()) {
             Path directory = Objects.requireNonNull(layout.tablespaces().get(each.getValue()));
@@ -55,19 +54,23 @@ final class RestoreLayout {
             return;
         }
         copy(fresh.wal(), directory.get());
-RetainedRejoinData.remove(fresh.wal());
+        RetainedRejoinData.remove(fresh.wal());
         Files.createSymbolicLink(fresh.wal(), directory.get());
-DurableFiles.syncDirectory(fresh.data());
+        DurableFiles.syncDirectory(fresh.data());
     }
 
-private void copy(Path from, Path to) throws IOException {
-context.writer().makeDirectory(to);
-try (DirectoryStream<Path> entries = Files.newDirectoryStream(from)) {
-for (Path entry : entries) {
-Path target = to.resolve(String.valueOf(entry.getFileName()));
-if (Files.isDirectory(entry)) { copy(entry, target); } else { context.writer().copy(entry, target); }
-}
-}
-DurableFiles.syncDirectory(to);
-}
+    private void copy(Path from, Path to) throws IOException {
+        context.writer().makeDirectory(to);
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(from)) {
+            for (Path entry : entries) {
+                Path target = to.resolve(String.valueOf(entry.getFileName()));
+                if (Files.isDirectory(entry)) {
+                    copy(entry, target);
+                } else {
+                    context.writer().copy(entry, target);
+                }
+            }
+        }
+        DurableFiles.syncDirectory(to);
+    }
 }

@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.config;
 
-import io.quorate.agent.postgres.InitdbConfig;
 import static io.quorate.agent.postgres.datadir.ConfigText.setting;
 
+import io.quorate.agent.postgres.InitdbConfig;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.ServerFiles;
@@ -50,8 +50,8 @@ final class ManagedConfig {
                 .append(settings.userConfig())
                 .append("\n\n# Defaults that your own settings can override.\n");
         long segmentBytes = settings.initdb().walSegmentBytes();
-InitdbConfig.walSizesFor(segmentBytes).forEach((name, value) -> text.append(setting(name, value)));
-text.append(setting("cluster_name", settings.node().name()))
+        InitdbConfig.walSizesFor(segmentBytes).forEach((name, value) -> text.append(setting(name, value)));
+        text.append(setting("cluster_name", settings.node().name()))
                 .append(setting("wal_level", "replica"))
                 .append(setting("max_wal_senders", DEFAULT_SENDERS))
                 .append(setting("max_replication_slots", DEFAULT_SLOTS))

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.session.ServerSession;
@@ -37,21 +37,22 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
      * @param paths the paths of the primary's tablespaces
      * @throws OperationNotStarted if one of the paths is not usable on this node
      */
-    public static CloneLayout of(ServerFiles files, ServerConfig settings, Collection<String> paths) throws IOException, OperationNotStarted {
-return of(files, settings.node().name(), settings.initdb().walDirectory(), paths);
-}
+    public static CloneLayout of(ServerFiles files, ServerConfig settings, Collection<String> paths)
+            throws IOException, OperationNotStarted {
+        return of(files, settings.node().name(), settings.initdb().walDirectory(), paths);
+    }
 
-static CloneLayout of(ServerFiles files, String node, Optional<Path> walDirectory, Collection<String> paths)
+    static CloneLayout of(ServerFiles files, String node, Optional<Path> walDirectory, Collection<String> paths)
             throws IOException, OperationNotStarted {
         String suffix = CLONED + DataDirectorySwap.timestamp();
         Optional<Path> link = walLink(files);
         Optional<Path> wal = Optional.empty();
-// A link into the configured directory is followed, because a broken one shows that the volume is not mounted.
-if (link.isPresent() && walDirectory.map(link.get()::startsWith).orElse(true)) {
-wal = Optional.of(newWalDirectory(link.get(), suffix));
-} else if (walDirectory.isPresent()) {
-wal = Optional.of(requireWalDirectory(walDirectory.get()).resolve(node + suffix));
-}
+        // A link into the configured directory is followed, because a broken one shows that the volume is not mounted.
+        if (link.isPresent() && walDirectory.map(link.get()::startsWith).orElse(true)) {
+            wal = Optional.of(newWalDirectory(link.get(), suffix));
+        } else if (walDirectory.isPresent()) {
+            wal = Optional.of(requireWalDirectory(walDirectory.get()).resolve(node + suffix));
+        }
         Map<String, Path> tablespaces = new TreeMap<>();
         for (String location : paths) {
             tablespaces.put(location, usable(original(Path.of(location))).resolve(node + suffix));
@@ -103,14 +104,15 @@ wal = Optional.of(requireWalDirectory(walDirectory.get()).resolve(node + suffix)
     }
 
     /** Never creates the directory, because the WAL would then be written below the mount point of a missing volume. */
-private static Path requireWalDirectory(Path directory) throws OperationNotStarted {
-if (!Files.isDirectory(directory) || !Files.isWritable(directory)) {
-throw new OperationNotStarted("postgres.wal_directory is " + directory + ", which is not a directory that the PostgreSQL user can write to; mount its volume");
-}
-return directory;
-}
+    private static Path requireWalDirectory(Path directory) throws OperationNotStarted {
+        if (!Files.isDirectory(directory) || !Files.isWritable(directory)) {
+            throw new OperationNotStarted("postgres.wal_directory is " + directory
+                    + ", which is not a directory that the PostgreSQL user can write to; mount its volume");
+        }
+        return directory;
+    }
 
-private static Path usable(Path location) throws OperationNotStarted {
+    private static Path usable(Path location) throws OperationNotStarted {
         Path parent = location.getParent();
         boolean canBeMade = Files.notExists(location) && parent != null && Files.isWritable(parent);
         boolean isWritableDirectory = Files.isDirectory(location) && Files.isWritable(location);

@@ -1,6 +1,5 @@
 package io.quorate.agent.postgres.rejoin;
 
-import java.util.ArrayList;
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.postgres.config.HbaText;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -10,6 +9,7 @@ import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin.Boundary;
 import io.quorate.agent.postgres.format.MajorVersions;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -36,22 +36,21 @@ public final class Initialisation {
                     "initdb needs an empty directory, but " + context.files().data() + " is not empty");
         }
         CloneLayout layout = CloneLayout.of(context.files(), context.settings(), List.of());
-context.writer().makeDirectory(context.files().state());
+        context.writer().makeDirectory(context.files().state());
         context.rejoin().begin(OPERATION);
         context.writer().makeDirectory(context.files().data());
         List<String> arguments = new ArrayList<>(List.of(
-                                "-D",
-                                context.files().data().toString(),
-                                "-U",
-                                context.settings().superuser(),
-                                "--data-checksums",
-                                
-                                "--auth-local=peer",
-                                "--auth-host=scram-sha-256"));
-arguments.addAll(context.settings().initdb().arguments());
-// initdb creates the WAL directory, and removes it if it fails.
-arguments.addAll(layout.arguments());
-context.programs().output("initdb", arguments, deadline);
+                "-D",
+                context.files().data().toString(),
+                "-U",
+                context.settings().superuser(),
+                "--data-checksums",
+                "--auth-local=peer",
+                "--auth-host=scram-sha-256"));
+        arguments.addAll(context.settings().initdb().arguments());
+        // initdb creates the WAL directory, and removes it if it fails.
+        arguments.addAll(layout.arguments());
+        context.programs().output("initdb", arguments, deadline);
         context.rejoin().reached(Boundary.PROGRAM_ENDED);
         context.fence().restore();
         context.writer().write(context.files().data().resolve("pg_hba.conf"), HbaText.DEFAULT_LINES);

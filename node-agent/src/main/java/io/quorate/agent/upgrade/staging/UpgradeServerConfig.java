@@ -1,13 +1,13 @@
 package io.quorate.agent.upgrade.staging;
 
-import io.quorate.agent.postgres.InitdbConfig;
-import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.agent.os.RawText;
+import io.quorate.agent.postgres.InitdbConfig;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.repair.OutputPlugins;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.wal.WalSegments;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -72,8 +72,9 @@ public final class UpgradeServerConfig {
         newServerConfig.append(ConfigText.setting("hba_file", hba.toString()));
         // An apply worker would confirm changes to its publisher that may not reach the new data.
         newServerConfig.append(ConfigText.setting("max_logical_replication_workers", "0"));
-        InitdbConfig.walSizesFor(WalSegments.segmentSize(present)).forEach((name, value) -> newServerConfig.append(ConfigText.setting(name, value)));
-StringBuilder archive = new StringBuilder();
+        InitdbConfig.walSizesFor(WalSegments.segmentSize(present))
+                .forEach((name, value) -> newServerConfig.append(ConfigText.setting(name, value)));
+        StringBuilder archive = new StringBuilder();
         for (List<Optional<String>> row : present.rows(NAMES)) {
             String name = row.get(0).orElseThrow();
             // Only the old server gets archive_mode. Without an archive_command, nothing would ever remove the WAL that

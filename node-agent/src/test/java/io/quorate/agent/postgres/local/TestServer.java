@@ -14,6 +14,7 @@ import io.quorate.agent.os.Programs;
 import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.os.StandInServer;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.InitdbConfig;
 import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
@@ -62,7 +63,7 @@ public final class TestServer {
     private static final int LOG_TAIL = 4000;
     private static final Duration PROGRAM_LIMIT = Duration.ofSeconds(60);
 
-    private final ServerConfig settings;
+    private ServerConfig settings;
     private final ServerAccount account;
     private final ServerProcesses processes;
     private final ServerFiles files;
@@ -184,7 +185,8 @@ public final class TestServer {
                 ResponseTimeouts.DEFAULT,
                 settings.roleHook(),
                 settings.log(),
-                settings.localClients(), settings.initdb());
+                settings.localClients(),
+                settings.initdb());
         server = new LocalPostgresServer(changed, account, processes, ownData(), CloneSettings.WITHOUT_BACKUPS, hook);
         return server;
     }
@@ -201,7 +203,18 @@ public final class TestServer {
 
     private LocalPostgresServer restartAgent(ResponseTimeouts timeouts, ServerLogConfig log) {
         server.close();
-        ServerConfig changed = new ServerConfig(
+        server = new LocalPostgresServer(with(timeouts, log, settings.initdb()), account, processes, ownData());
+        return server;
+    }
+
+    /** Restarts the agent with initdb settings that also apply after later restarts. */
+    public void configure(InitdbConfig initdb) {
+        settings = with(settings.timeouts(), settings.log(), initdb);
+        restartAgent();
+    }
+
+    private ServerConfig with(ResponseTimeouts timeouts, ServerLogConfig log, InitdbConfig initdb) {
+        return new ServerConfig(
                 settings.cluster(),
                 settings.node(),
                 settings.binaries(),
@@ -222,9 +235,8 @@ public final class TestServer {
                 timeouts,
                 settings.roleHook(),
                 log,
-                settings.localClients(), settings.initdb());
-        server = new LocalPostgresServer(changed, account, processes, ownData());
-        return server;
+                settings.localClients(),
+                initdb);
     }
 
     /** Returns the incarnation of the data directory, as a newly started agent would report it. */

@@ -1,12 +1,12 @@
 package io.quorate.agent.postgres.local;
 
-import io.quorate.agent.postgres.InitdbConfig;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.os.ServerTeardown;
 import io.quorate.agent.pki.ServerCertificate;
+import io.quorate.agent.postgres.InitdbConfig;
 import io.quorate.agent.postgres.LocalClients;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Promoted;
@@ -279,7 +279,8 @@ public final class TestServers implements AutoCloseable {
                 ResponseTimeouts.DEFAULT,
                 Optional.of(home.resolve("hook.sh")),
                 ServerLogConfig.DEFAULT,
-                LocalClients.DISABLED, InitdbConfig.DEFAULT);
+                LocalClients.DISABLED,
+                InitdbConfig.DEFAULT);
     }
 
     private static Path makeCertificate(Path home, String node) throws IOException {

@@ -1,6 +1,5 @@
 package io.quorate.agent.postgres.rejoin;
 
-import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,7 +43,8 @@ class CloneLayoutTest {
         Path location = Files.createDirectory(root.resolve("a=b"));
         String clonedLocation = location.resolve("n2" + OLD).toString();
 
-        CloneLayout layout = CloneLayout.of(files, "n1", Optional.empty(), List.of(location.toString(), clonedLocation));
+        CloneLayout layout =
+                CloneLayout.of(files, "n1", Optional.empty(), List.of(location.toString(), clonedLocation));
 
         assertThat(layout.tablespaces()).hasSize(2).allSatisfy((theirs, ours) -> {
             assertThat(ours.getParent()).isEqualTo(location);
@@ -72,7 +73,9 @@ class CloneLayoutTest {
             Files.deleteIfExists(files.wal());
             Files.createSymbolicLink(files.wal(), target);
 
-            Path wal = CloneLayout.of(files, "n1", Optional.empty(), List.of()).wal().orElseThrow();
+            Path wal = CloneLayout.of(files, "n1", Optional.empty(), List.of())
+                    .wal()
+                    .orElseThrow();
 
             assertThat(wal.getParent()).isEqualTo(volume);
             assertThat(String.valueOf(wal.getFileName()))
@@ -90,20 +93,26 @@ class CloneLayoutTest {
                 .hasMessageContaining("pg_wal is a symbolic link to " + root.resolve("gone"));
     }
 
-@Test
-void a_configured_wal_directory_is_used_only_while_its_volume_is_there(@TempDir Path host) throws Exception {
-ServerFiles node = new ServerFiles(Files.createDirectory(host.resolve("data")), host.resolve("state"));
-Path volume = host.resolve("wal");
-assertThatThrownBy(() -> CloneLayout.of(node, "n1", Optional.of(volume), List.of())).hasMessageContainingAll(volume.toString(), "mount its volume");
+    @Test
+    void a_configured_wal_directory_is_used_only_while_its_volume_is_there(@TempDir Path host) throws Exception {
+        ServerFiles node = new ServerFiles(Files.createDirectory(host.resolve("data")), host.resolve("state"));
+        Path volume = host.resolve("wal");
+        assertThatThrownBy(() -> CloneLayout.of(node, "n1", Optional.of(volume), List.of()))
+                .hasMessageContainingAll(volume.toString(), "mount its volume");
 
-Files.createDirectories(volume.resolve("lost+found"));
-Path wal = CloneLayout.of(node, "n1", Optional.of(volume), List.of()).wal().orElseThrow();
-assertThat(wal).hasParentRaw(volume);
+        Files.createDirectories(volume.resolve("lost+found"));
+        Path wal =
+                CloneLayout.of(node, "n1", Optional.of(volume), List.of()).wal().orElseThrow();
+        assertThat(wal).hasParentRaw(volume);
 
-Files.createSymbolicLink(node.wal(), wal);
-assertThatThrownBy(() -> CloneLayout.of(node, "n1", Optional.of(volume), List.of())).hasMessageContainingAll(wal.toString(), "mount its volume");
+        Files.createSymbolicLink(node.wal(), wal);
+        assertThatThrownBy(() -> CloneLayout.of(node, "n1", Optional.of(volume), List.of()))
+                .hasMessageContainingAll(wal.toString(), "mount its volume");
 
-Path replacement = Files.createDirectory(host.resolve("replacement"));
-assertThat(CloneLayout.of(node, "n1", Optional.of(replacement), List.of()).wal().orElseThrow()).hasParentRaw(replacement);
-}
+        Path replacement = Files.createDirectory(host.resolve("replacement"));
+        assertThat(CloneLayout.of(node, "n1", Optional.of(replacement), List.of())
+                        .wal()
+                        .orElseThrow())
+                .hasParentRaw(replacement);
+    }
 }

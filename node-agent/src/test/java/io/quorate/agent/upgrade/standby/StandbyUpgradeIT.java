@@ -9,6 +9,7 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.os.FileTree;
 import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.InitdbConfig;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin.Boundary;
 import io.quorate.agent.postgres.local.LocalPostgresServer;
@@ -105,6 +106,27 @@ class StandbyUpgradeIT {
         servers.promote(b, 4);
         b.execute("INSERT INTO u VALUES (1); INSERT INTO t VALUES (0)");
         assertThat(b.query("SELECT encode(lo_get(7), 'escape')")).containsExactly("large");
+    }
+
+    @Test
+    void the_initdb_settings_are_kept() throws IOException {
+        Path volume = servers.root().resolve("wal");
+        TestServers.makeDirectory(volume);
+        List.of(a, b).forEach(node -> node.configure(new InitdbConfig("C", "LATIN1", 64L << 20, Optional.of(volume))));
+        startPrimary(17, 18);
+        servers.makeStandby(b, a);
+        Object inode = tableInode();
+
+        rejoin(upgradePrimary());
+
+        assertThat(tableInode()).as(b.server().problems().toString()).isEqualTo(inode);
+        for (TestServer node : List.of(a, b)) {
+            assertThat(node.dataFile("pg_wal").toRealPath()).hasParent(volume);
+            assertThat(node.query("SHOW wal_segment_size")).containsExactly("64MB");
+            assertThat(node.query(
+                            "SELECT DISTINCT datcollate || ' ' || pg_encoding_to_char(encoding) FROM pg_database"))
+                    .containsExactly("C LATIN1");
+        }
     }
 
     @Test
