@@ -329,6 +329,11 @@
                 </data>
                 <data>
                   <type>file</type>
+                  <src>src/main/systemd/quorate-agent.service</src>
+                  <dst>/lib/systemd/system/quorate-agent@.service</dst>
+                </data>
+                <data>
+                  <type>file</type>
                   <src>src/main/systemd/quorate-agent.conf</src>
                   <dst>/usr/lib/tmpfiles.d/quorate-agent.conf</dst>
                 </data>

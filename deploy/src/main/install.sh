@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Install this unpacked archive as a systemd service. On Debian and Ubuntu, the packages do the same.
+# Install this unpacked archive as a systemd service. The Debian and RPM packages do the same.
 #     install.sh [--root DIR]
 # Run it as root. The programs are not moved. The script creates links to them in /usr/local/bin, the agent's directories, and the unit
 # quorate-agent.service, which it does not start. You can run it again. Running it from another version switches to that version.
@@ -8,6 +8,7 @@
 set -euo pipefail
 home=$(cd -P "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 unit=/etc/systemd/system/quorate-agent.service
+template=/etc/systemd/system/quorate-agent@.service
 places=/etc/tmpfiles.d/quorate-agent.conf
 slice=/etc/systemd/system/system.slice.d/10-quorate.conf
 mark="# Written by install.sh of Quorate, and replaced by it."
@@ -54,7 +55,7 @@ check() {
         [[ -z $(find "$file" -prune \( ! -user 0 -o -perm /022 ! -perm -1000 \) -print) ]] ||
             die "users other than root can modify $file, and could replace the programs: unpack the archive in a directory such as /opt"
     done
-    for file in "$unit" "$places" "$slice"; do
+    for file in "$unit" "$template" "$places" "$slice"; do
         [[ ! -e $root$file ]] || grep -qxF "$mark" "$root$file" || die "$root$file already exists and was not created by this script: move or remove it"
     done
     for file in quorate-agent clusterctl; do
@@ -101,6 +102,7 @@ make_directory /var/lib/quorate
 write_file "$places" "$home/share/systemd/quorate-agent.conf"
 write_file "$slice" "$home/share/systemd/10-quorate.conf"
 write_file "$unit" "$home/share/systemd/quorate-agent.service"
+write_file "$template" "$home/share/systemd/quorate-agent.service"
 if [[ -z $root ]]; then
     systemd-tmpfiles --create "$places"
     systemctl daemon-reload

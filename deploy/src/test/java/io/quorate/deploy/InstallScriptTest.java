@@ -75,6 +75,8 @@ class InstallScriptTest {
         assertThat(system.resolve("etc/systemd/system/system.slice.d/10-quorate.conf"))
                 .content()
                 .contains("\nMemoryMin=");
+        assertThat(system.resolve("etc/systemd/system/quorate-agent@.service"))
+                .hasSameTextualContentAs(system.resolve(UNIT));
         Path secrets = system.resolve("etc/quorate");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(secrets)))
                 .isEqualTo("rwxr-x---");

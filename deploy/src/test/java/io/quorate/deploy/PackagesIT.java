@@ -60,6 +60,7 @@ class PackagesIT {
                         "-rwxr-xr-x 0/0 ./usr/lib/quorate/bin/quorate-agent",
                         "-rwxr-xr-x 0/0 ./usr/lib/quorate/libexec/guard.sh",
                         "-rw-r--r-- 0/0 ./lib/systemd/system/quorate-agent.service",
+                        "-rw-r--r-- 0/0 ./lib/systemd/system/quorate-agent@.service",
                         "-rw-r--r-- 0/0 ./usr/lib/quorate/share/monitoring/alerts.yml",
                         "-rw-r--r-- 0/0 ./usr/lib/quorate/share/monitoring/grafana.json",
                         "-rw-r--r-- 0/0 ./lib/systemd/system/system.slice.d/10-quorate.conf",

@@ -118,4 +118,13 @@ class StopUnitTest {
         assertThat(run("[ $1 = show ] && echo nobody || echo '1234 quorate-agent.service stop running'"))
                 .isEqualTo(new CommandRun(0, "--reuid=nobody --init-groups stop\n"));
     }
+
+    @Test
+    void an_instance_reacts_only_to_a_stop_of_its_own_unit() throws IOException {
+        String call = "QUORATE_INSTANCE=sales exec sh \"$0\"";
+
+        assertThat(run("echo '1 quorate-agent@sales.service stop running'", call))
+                .isEqualTo(new CommandRun(4, "agent: stop --accept-slot-loss\n"));
+        assertThat(run("echo '1 quorate-agent.service stop running'", call)).isEqualTo(new CommandRun(0, ""));
+    }
 }

@@ -3,6 +3,7 @@ package io.quorate.client.invocation;
 import io.quorate.client.Access;
 import io.quorate.client.AccessFile;
 import io.quorate.client.LocalSocket;
+import io.quorate.common.Instance;
 import io.quorate.common.LocalApi;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -84,6 +85,10 @@ public final class AccessFileLocator {
         if (!named.isEmpty()) {
             return Optional.of(Path.of(named));
         }
+        Optional<Instance> instance = instance(null, environment);
+        if (instance.isPresent()) {
+            return Optional.of(fileOf(instance.get()));
+        }
         String homeVariable = environment.getOrDefault("HOME", "");
         String home = homeVariable.isEmpty() ? "/nonexistent" : homeVariable;
         Path own = Path.of(home, ".config/quorate/access.pem");
@@ -94,6 +99,41 @@ public final class AccessFileLocator {
         Path agentFile = AgentConfigFile.stateDirectory(CONFIG_DIRECTORY.resolve("quorate-agent.yaml"))
                 .resolve(AGENT_CERTIFICATE_FILE);
         return Files.isReadable(agentFile) ? Optional.of(agentFile) : Optional.empty();
+    }
+
+    /** Returns the instance that the option or else the environment selects. */
+    static Optional<Instance> instance(@Nullable String option, Map<String, String> environment) {
+        try {
+            return Instance.selected(option, environment);
+        } catch (IllegalArgumentException e) {
+            throw new UsageException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Returns the file that the instance provides. There is no fallback, because any other file is for another cluster. */
+    private static Path fileOf(Instance instance) {
+        if (!Files.isReadable(instance.configFile())) {
+            throw new UsageException("could not read " + instance.configFile()
+                    + ": check the name of the instance, and run this command as root or as the agent's user"
+                    + Instance.advice());
+        }
+        Path file = AgentConfigFile.stateDirectory(
+                        instance.configFile(), instance.directory().resolve("state"))
+                .resolve(AGENT_CERTIFICATE_FILE);
+        if (Files.notExists(file)) {
+            throw new UsageException("file " + file + " does not exist: run 'systemctl status quorate-agent@"
+                    + instance.name() + "' to see what the agent is waiting for");
+        }
+        return file;
+    }
+
+    private static boolean selectsInstance(Map<String, String> environment, String... arguments) {
+        for (String argument : arguments) {
+            if (argument.startsWith(Instance.OPTION)) {
+                return true;
+            }
+        }
+        return !environment.getOrDefault(Instance.VARIABLE, "").isEmpty();
     }
 
     /**
@@ -125,7 +165,8 @@ public final class AccessFileLocator {
             }
         }
         return allowsSocket(environment)
-                && find(null, environment).flatMap(LocalSocket::beside).isPresent();
+                && (selectsInstance(environment, arguments)
+                        || find(null, environment).flatMap(LocalSocket::beside).isPresent());
     }
 
     /**
@@ -138,6 +179,7 @@ public final class AccessFileLocator {
                 return true;
             }
         }
-        return find(null, environment).isPresent();
+        return selectsInstance(environment, arguments)
+                || find(null, environment).isPresent();
     }
 }

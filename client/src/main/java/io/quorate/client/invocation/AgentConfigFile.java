@@ -19,30 +19,34 @@ final class AgentConfigFile {
      * it.
      */
     static Path stateDirectory(Path file) {
+        return stateDirectory(file, DEFAULT_STATE_DIRECTORY);
+    }
+
+    static Path stateDirectory(Path file, Path fallback) {
         String text;
         try {
             text = Files.isReadable(file) ? Files.readString(file) : "";
         } catch (IOException notText) {
-            return DEFAULT_STATE_DIRECTORY;
+            return fallback;
         }
         int start = text.startsWith(STATE) ? 0 : text.indexOf("\n" + STATE) + 1;
         if (!text.startsWith(STATE, start)) {
-            return DEFAULT_STATE_DIRECTORY;
+            return fallback;
         }
         int end = text.indexOf('\n', start);
         String value = text.substring(start + STATE.length(), end < 0 ? text.length() : end);
-        return path(value.strip());
+        return path(value.strip(), fallback);
     }
 
     /** Parses a YAML value that is quoted, unquoted, or unquoted and followed by a comment. */
-    private static Path path(String value) {
+    private static Path path(String value, Path fallback) {
         boolean isQuoted = value.startsWith("\"") || value.startsWith("'");
         int end = isQuoted ? value.indexOf(value.charAt(0), 1) : value.indexOf(" #");
         String path = value.substring(isQuoted ? 1 : 0, end < 0 ? value.length() : end);
         try {
             return Path.of(path.strip());
         } catch (InvalidPathException e) {
-            return DEFAULT_STATE_DIRECTORY;
+            return fallback;
         }
     }
 }

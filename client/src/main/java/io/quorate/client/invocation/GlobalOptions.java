@@ -1,6 +1,9 @@
 package io.quorate.client.invocation;
 
+import io.quorate.common.Instance;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -40,6 +43,16 @@ public final class GlobalOptions {
                     + ", ~/.config/quorate/access.pem, " + "or on a node the file that its agent provides.")
     @Nullable
     String access;
+
+    @Option(
+            names = Instance.OPTION,
+            paramLabel = "NAME",
+            scope = ScopeType.INHERIT,
+            description =
+                    "Use the cluster of the service quorate-agent@NAME on this host. Default: the environment variable "
+                            + Instance.VARIABLE + ".")
+    @Nullable
+    String instance;
 
     @Option(
             names = "--timeout",
@@ -87,6 +100,10 @@ public final class GlobalOptions {
                 access = value;
                 return true;
             }
+            case Instance.OPTION -> {
+                instance = value;
+                return true;
+            }
             case "--endpoints" -> {
                 endpoints = value;
                 return true;
@@ -95,5 +112,22 @@ public final class GlobalOptions {
                 return false;
             }
         }
+    }
+
+    /** Returns the environment in which {@code --instance} replaces the variables that could select another cluster. */
+    Map<String, String> applyTo(Map<String, String> environment) {
+        if (instance == null) {
+            return environment;
+        }
+        if (access != null) {
+            throw new UsageException("--instance cannot be combined with --access");
+        }
+        Map<String, String> result = new HashMap<>(environment);
+        result.remove(ACCESS_VARIABLE);
+        result.remove(ENDPOINTS_VARIABLE);
+        result.put(
+                Instance.VARIABLE,
+                AccessFileLocator.instance(instance, environment).orElseThrow().name());
+        return result;
     }
 }

@@ -12,6 +12,7 @@ import io.quorate.client.RenewableAccess;
 import io.quorate.client.output.LineWidth;
 import io.quorate.client.output.Style;
 import io.quorate.client.output.YamlText;
+import io.quorate.common.Instance;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.StatusSource;
 import java.time.Duration;
@@ -59,7 +60,7 @@ public final class Invocation {
         }
         boolean mayUseSocket = options.endpoints == null
                 && options.access == null
-                && AccessFileLocator.allowsSocket(shell.environment());
+                && AccessFileLocator.allowsSocket(options.applyTo(shell.environment()));
         return connect(
                 given, mayUseSocket ? accessFile().flatMap(file -> LocalSocket.beside(file.path())) : Optional.empty());
     }
@@ -101,13 +102,13 @@ public final class Invocation {
         return endpoints()
                 .orElseThrow(() -> new UsageException("no endpoints specified: use --endpoints or set "
                         + GlobalOptions.ENDPOINTS_VARIABLE + " to a comma-separated list of " + Endpoint.ALLOWED
-                        + AccessFileLocator.adviceOnNode(AccessFileLocator.CONFIG_DIRECTORY)));
+                        + AccessFileLocator.adviceOnNode(AccessFileLocator.CONFIG_DIRECTORY) + Instance.advice()));
     }
 
     /** Returns the client certificate file. It is read only once, because a command may connect several times. */
     public Optional<AccessFile> accessFile() {
         if (!isAccessFileKnown) {
-            accessFile = AccessFileLocator.read(options.access, shell.environment());
+            accessFile = AccessFileLocator.read(options.access, options.applyTo(shell.environment()));
             isAccessFileKnown = true;
         }
         return accessFile;
@@ -115,7 +116,9 @@ public final class Invocation {
 
     private Optional<Access> access() {
         if (access.isEmpty()) {
-            access = accessFile().map(file -> AccessFileLocator.credentials(file, options.access, shell.environment()));
+            access = accessFile()
+                    .map(file ->
+                            AccessFileLocator.credentials(file, options.access, options.applyTo(shell.environment())));
         }
         return access;
     }
@@ -130,7 +133,7 @@ public final class Invocation {
         // Silence gRPC's logging, which would mix with the command's messages. Relevant errors are returned as
         // outcomes.
         transportLogger.setLevel(Level.OFF);
-        String variable = shell.environment().getOrDefault(GlobalOptions.ENDPOINTS_VARIABLE, "");
+        String variable = options.applyTo(shell.environment()).getOrDefault(GlobalOptions.ENDPOINTS_VARIABLE, "");
         String origin = options.endpoints == null ? GlobalOptions.ENDPOINTS_VARIABLE : "--endpoints";
         String text = options.endpoints == null ? variable : options.endpoints;
         if (options.endpoints == null && text.isBlank()) {

@@ -51,4 +51,21 @@ class AccessFileLocatorTest {
                 .contains("once the cluster has been created", "systemctl status quorate-agent");
         assertThat(AccessFileLocator.adviceOnNode(home.resolve("missing"))).isEmpty();
     }
+
+    @Test
+    void an_instance_never_falls_back_to_the_file_of_another_cluster() {
+        GlobalOptions options = new GlobalOptions();
+        options.instance = "missing";
+        Map<String, String> environment =
+                options.applyTo(Map.of("CLUSTERCTL_ACCESS", "other.pem", "CLUSTERCTL_ENDPOINTS", "other:7401"));
+
+        assertThat(environment).containsOnlyKeys("QUORATE_INSTANCE");
+        assertThat(AccessFileLocator.mayBeNeeded(environment)).isTrue();
+        assertThatThrownBy(() -> AccessFileLocator.read(null, environment))
+                .isInstanceOf(UsageException.class)
+                .hasMessageContaining("could not read /etc/quorate/instances/missing/quorate-agent.yaml");
+        assertThatThrownBy(() -> AccessFileLocator.read(null, Map.of("QUORATE_INSTANCE", "..")))
+                .isInstanceOf(UsageException.class)
+                .hasMessageContaining("invalid value \"..\" for QUORATE_INSTANCE");
+    }
 }

@@ -4,6 +4,7 @@ import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.StartChecks;
 import io.quorate.common.CommandGroup;
+import io.quorate.common.Instance;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -49,7 +50,7 @@ public final class AgentCli {
                         dataDirectories,
                         environment,
                         StartChecks::failures,
-                        StartChecks::failuresOfNewNode,
+                        OtherAgents::failuresOfNewNode,
                         AgentCli::standardInput),
                 out,
                 err);
@@ -127,6 +128,13 @@ public final class AgentCli {
      */
     public int run(String... arguments) {
         List<String> whole = new ArrayList<>(Arrays.asList(arguments));
+        // As in clusterctl, the instance may come before the command.
+        int command = whole.indexOf(Instance.OPTION) == 0 ? 2 : 1;
+        if (whole.size() > command
+                && whole.get(0).startsWith(Instance.OPTION)
+                && !whole.get(command).startsWith("-")) {
+            whole.add(0, whole.remove(command));
+        }
         if (whole.isEmpty() || (whole.get(0).startsWith("-") && !OWN_OPTIONS.contains(whole.get(0)))) {
             whole.add(0, RunCommand.NAME);
         }

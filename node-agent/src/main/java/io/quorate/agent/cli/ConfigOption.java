@@ -5,18 +5,22 @@ import io.quorate.agent.config.ConfigException;
 import io.quorate.agent.config.ConfigFile;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.fencing.LeaseDirectoryLocator;
+import io.quorate.common.Instance;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
-/** Defines the {@code --config} option and reads the agent configuration file that it names. */
+/** Defines the options that select the agent configuration file, and reads that file. */
 final class ConfigOption {
     private static final String VARIABLE = "QUORATE_CONFIG";
-    private static final String DEFAULT = "/etc/quorate/quorate-agent.yaml";
+    static final String DEFAULT = "/etc/quorate/quorate-agent.yaml";
 
     @Option(
             names = "--config",
@@ -24,6 +28,15 @@ final class ConfigOption {
             description = "Path of the agent configuration file (YAML). Default: $" + VARIABLE + " if set, otherwise "
                     + DEFAULT + ".")
     private @Nullable Path file;
+
+    @Option(
+            names = Instance.OPTION,
+            paramLabel = "NAME",
+            description = "Use the files of the service quorate-agent@NAME. Default: $" + Instance.VARIABLE + ".")
+    private @Nullable String instance;
+
+    @Spec(Spec.Target.MIXEE)
+    private CommandSpec spec = CommandSpec.create();
 
     /**
      * Reads the configuration and prints its warnings. If the configuration is invalid, prints the errors and returns
@@ -64,6 +77,21 @@ final class ConfigOption {
     /** Returns the path of the agent configuration file, which may not exist. */
     Path path(Map<String, String> environment) {
         Path named = file;
-        return named == null ? Path.of(environment.getOrDefault(VARIABLE, DEFAULT)) : named;
+        if (named != null) {
+            if (instance != null) {
+                throw new ParameterException(spec.commandLine(), "--instance cannot be combined with --config");
+            }
+            return named;
+        }
+        if (instance == null && environment.containsKey(VARIABLE)) {
+            return Path.of(environment.get(VARIABLE));
+        }
+        try {
+            return Instance.selected(instance, environment)
+                    .map(Instance::configFile)
+                    .orElse(Path.of(DEFAULT));
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
+        }
     }
 }

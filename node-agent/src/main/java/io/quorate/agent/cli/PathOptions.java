@@ -2,6 +2,7 @@ package io.quorate.agent.cli;
 
 import io.quorate.agent.config.Address;
 import io.quorate.agent.config.NodeFile;
+import io.quorate.common.Instance;
 import io.quorate.consensus.model.Member;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -50,7 +51,7 @@ final class PathOptions {
             paramLabel = "DIR",
             description =
                     "Base directory for the agent's state and Raft log, and for the PostgreSQL data directory unless --data is given. Default: "
-                            + DIRECTORY + ".")
+                            + DIRECTORY + ", or its subdirectory instances/NAME with --instance.")
     private @Nullable Path directory;
 
     @Option(
@@ -103,7 +104,8 @@ final class PathOptions {
      * @param run the directory for files that need not survive a reboot; used only if it exists and is writable
      */
     NodeFile.Locations at(Path file, Member self, Path run) {
-        Path base = (directory == null ? Path.of(DIRECTORY) : directory).toAbsolutePath();
+        Path standard = Instance.ofConfigFile(file).map(Instance::directory).orElse(Path.of(DIRECTORY));
+        Path base = (directory == null ? standard : directory).toAbsolutePath();
         Path beside = Objects.requireNonNull(file.toAbsolutePath().getParent(), "the file has no parent directory");
         return new NodeFile.Locations(
                 base.resolve("state"),

@@ -1,6 +1,7 @@
 package io.quorate.agent.config;
 
 import io.quorate.agent.config.SettingValues.RawValue;
+import io.quorate.common.Instance;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -93,10 +94,9 @@ public final class ConfigFile {
         try {
             return draft.isPresent() ? draft.get() : YamlText.read(file);
         } catch (NoSuchFileException e) {
-            throw new ConfigException(
-                    List.of(
-                            "configuration file \"" + file
-                                    + "\" does not exist: specify the file with --config, or create it with 'quorate-agent init' or 'quorate-agent join'"));
+            throw new ConfigException(List.of("configuration file \"" + file
+                    + "\" does not exist: specify the file with --config, or create it with 'quorate-agent init' or 'quorate-agent join'"
+                    + Instance.advice()));
         } catch (IOException e) {
             throw new ConfigException(List.of("could not read configuration file \"" + file + "\": " + e));
         }

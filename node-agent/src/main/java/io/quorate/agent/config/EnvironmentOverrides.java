@@ -1,6 +1,7 @@
 package io.quorate.agent.config;
 
 import io.quorate.agent.config.SettingValues.RawValue;
+import io.quorate.common.Instance;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,7 @@ final class EnvironmentOverrides {
      */
     static final Set<String> NON_SETTING_VARIABLES = Set.of(
             "QUORATE_CONFIG",
+            Instance.VARIABLE,
             "QUORATE_AGENT_JAVA_OPTS",
             "QUORATE_AGENT_LOG_LEVEL",
             "QUORATE_AGENT_SOCKET_LINK_DIRECTORY");

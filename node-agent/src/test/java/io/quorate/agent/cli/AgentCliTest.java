@@ -365,4 +365,29 @@ class AgentCliTest {
             return isDone;
         }
     }
+
+    @Test
+    void an_instance_selects_its_own_file_and_the_option_overrides_the_environment() {
+        environment.put("QUORATE_INSTANCE", "first");
+        assertThat(run("check")).isEqualTo(3);
+        environment.put("QUORATE_CONFIG", file.toString());
+        assertThat(run()).isEqualTo(42);
+        assertThat(run("check", "--instance", "second")).isEqualTo(3);
+        assertThat(run("--instance", "third", "check")).isEqualTo(3);
+        assertThat(run("--instance=fourth", "check")).isEqualTo(3);
+
+        for (String name : List.of("first", "second", "third", "fourth")) {
+            assertThat(err.toString()).contains("/etc/quorate/instances/" + name + "/quorate-agent.yaml");
+        }
+    }
+
+    @Test
+    void an_invalid_or_ambiguous_instance_is_a_usage_error() {
+        for (String name : List.of("", "..", "a/b", "Sales", "a".repeat(31))) {
+            assertThat(run("stop", "--instance", name)).isEqualTo(2);
+            assertThat(err.toString()).contains("invalid value \"" + name + "\" for --instance: expected");
+        }
+        assertThat(run("check", "--instance", "sales", "--config", file.toString()))
+                .isEqualTo(2);
+    }
 }

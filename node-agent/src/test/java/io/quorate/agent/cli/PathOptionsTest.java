@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.agent.config.NodeFile;
+import io.quorate.common.Instance;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.MemberKind;
 import io.quorate.consensus.model.NodeId;
@@ -12,6 +13,7 @@ import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -113,5 +115,16 @@ class PathOptionsTest {
     static final class WithPaths {
         @CommandLine.Mixin
         PathOptions paths = new PathOptions();
+    }
+
+    @Test
+    void an_instance_has_its_own_directories() {
+        NodeFile.Locations sales =
+                new PathOptions().at(new Instance("sales").configFile(), witnessAt("127.0.0.1"), run);
+
+        assertThat(sales.state()).hasToString("/var/lib/quorate/instances/sales/state");
+        assertThat(sales.data()).hasToString("/var/lib/quorate/instances/sales/data");
+        assertThat(sales.secrets()).hasToString("/etc/quorate/instances/sales/secrets");
+        assertThat(sales.lease()).isPresent().isNotEqualTo(Optional.of(run.resolve("lease")));
     }
 }

@@ -180,7 +180,8 @@ public final class BackupPlanValidation {
     /** Returns a problem if pgBackRest is not installed, or does not support the given PostgreSQL major version. */
     public static Optional<String> programProblem(ServerContext context, int postgresVersion, Deadline deadline)
             throws InterruptedException {
-        String missing = "pgBackRest is not installed (Debian, Ubuntu: apt install pgbackrest)";
+        String missing =
+                "pgBackRest is not installed (Debian, Ubuntu: apt install pgbackrest; RPM: dnf install pgbackrest)";
         try {
             ProgramRun run =
                     context.programs().runExternal(List.of(PgBackRest.PROGRAM, "version"), deadline, line -> {});

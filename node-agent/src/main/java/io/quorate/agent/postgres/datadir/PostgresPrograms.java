@@ -79,7 +79,8 @@ public final class PostgresPrograms {
             throw new OperationNotStarted("PostgreSQL " + number + " is not installed on " + settings.node() + ": "
                     + MajorVersionPrograms.expectedDirectory(settings.binaries(), number)
                             .map(path -> "its programs were not found in " + path
-                                    + " (Debian, Ubuntu: apt install postgresql-" + number + ")")
+                                    + " (Debian, Ubuntu: apt install postgresql-" + number
+                                    + "; RPM: dnf install postgresql" + number + "-server)")
                             .orElse("postgres.binaries is " + settings.binaries()
                                     + ", which contains no version number: specify a directory such as /usr/lib/postgresql/"
                                     + number + "/bin"));
