@@ -87,6 +87,7 @@ parts_by_subject() {
     needs_root=yes slow_part "standby clusters" 'StandbyCluster*IT'
     slow_part "logical consumers" SubscriberIT
     prepare='ensure haproxy' test_part "logical consumers with PostgreSQL 17" deploy DebeziumIT -Dpostgres.version=17
+    needs_root=yes prepare='ensure apt-utils createrepo-c dnf gnupg iproute2 jq rpm tini' test_part "signed packages" deploy SignedPackagesIT -Psbom
     slow_part "agent upgrades" RollingUpgradeIT
     test_part "an agent upgrade with a subscriber and PostgreSQL 17" deploy 'RollingUpgradeIT#the_subscriber*' -Dpostgres.version=17
     slow_part "major upgrades" UpgradeServerIT,UpgradeReadinessIT,StandbyUpgradeIT,LargeUpgradeIT,InitdbOptionsIT

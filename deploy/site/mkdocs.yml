@@ -41,6 +41,7 @@ nav:
       - plan/production-checklist.md
   - Install:
       - install.md
+      - install/repositories.md
       - install/install-other.md
       - install/containers.md
       - install/adopt.md

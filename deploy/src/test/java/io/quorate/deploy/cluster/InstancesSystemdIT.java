@@ -35,7 +35,7 @@ class InstancesSystemdIT {
                     .doesNotHaveDuplicates();
             List<String> before = otherProcesses(hosts);
 
-            hosts.succeed("db3", "systemctl stop quorate-agent@sales");
+            hosts.succeed("db3", "curl -s http://127.0.0.1:8010/health; systemctl stop quorate-agent@sales");
             assertThat(hosts.run("db3", "curl -s http://127.0.0.1:8010/health").exitCode())
                     .as("connection refused")
                     .isEqualTo(7);
