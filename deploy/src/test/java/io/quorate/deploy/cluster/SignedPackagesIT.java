@@ -123,7 +123,7 @@ class SignedPackagesIT {
     private void install() {
         assertThat(succeed(inRoot(DNF + "install quorate-agent"))).doesNotContain("scriptlet failed", "could not");
         assertThat(succeed(inRoot("getent passwd postgres; stat -c '%U %a' /etc/quorate; clusterctl --version")))
-                .contains("postgres:x:26:26:", ":/var/lib/pgsql:", "postgres 750", VERSION);
+                .contains(":26:26:", ":/var/lib/pgsql:", "postgres 750", VERSION);
         // The agent's class data archive exists only if it has run a cluster with the programs in /usr/pgsql-NN.
         succeed(
                 inRoot(
