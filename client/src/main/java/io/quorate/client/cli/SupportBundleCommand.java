@@ -70,7 +70,8 @@ final class SupportBundleCommand implements Callable<Integer> {
                     "invalid value \"" + target + "\" for --file: expected a new file in a writable directory");
         }
         try (ClusterClient client = invocation.connect()) {
-            Outcome<Map<String, String>> written = client.status(invocation.timeoutOfEach(QUERY_TIMEOUT))
+            Outcome<Map<String, String>> written = client.status(
+                            QUERY_TIMEOUT, invocation.timeoutOfEach(COLLECTION_TIMEOUT))
                     .then(status -> collect(client, status, target));
             return invocation
                     .report(written, missing -> report(target, missing))

@@ -150,7 +150,7 @@ class InitdbOptionsIT {
     }
 
     private static void clusterctl(FreshHosts hosts, String arguments) {
-        run(hosts, "n1", "clusterctl " + arguments);
+        run(hosts, "n1", "clusterctl --timeout 55s " + arguments);
     }
 
     private static String query(FreshHosts hosts, String host, String sql) {

@@ -40,10 +40,10 @@ class SupportBundleIT {
 
     private static final String CLUSTER_WIDE = """
             set -e
-            clusterctl settings set --yes 'archive_command=upload -p zq7former %p' app.pin=9081726354 work_mem=17MB
-            clusterctl settings set --yes 'archive_command=upload zq7archive %p' 'app.phrase=standby lease table' \\
+            clusterctl --timeout 30s settings set --yes 'archive_command=upload -p zq7former %p' app.pin=9081726354 work_mem=17MB
+            clusterctl --timeout 30s settings set --yes 'archive_command=upload zq7archive %p' 'app.phrase=standby lease table' \\
               --add-hba 'host unused all 127.0.0.9/32 ldap ldapserver=127.0.0.1 ldapbasedn=x ldapbinddn=y ldapbindpasswd="zq7 zq7ldap"'
-            ! clusterctl settings set --yes work_mem=zq7refused
+            ! clusterctl --timeout 30s settings set --yes work_mem=zq7refused
             """;
 
     private static final String LOCAL = """
