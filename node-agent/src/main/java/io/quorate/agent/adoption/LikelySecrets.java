@@ -50,6 +50,10 @@ public final class LikelySecrets {
 
     /** Returns the position in a line of text from which it appears to contain a secret. */
     public static Optional<Integer> startIn(String line) {
-        return VALUE.matcher(line).results().findFirst().map(MatchResult::start);
+        return VALUE.matcher(line)
+                .results()
+                .filter(found -> !found.group().startsWith("passed:"))
+                .findFirst()
+                .map(MatchResult::start);
     }
 }

@@ -40,9 +40,9 @@ public final class WordFilter {
     /** Matches a quantity, or a part of a timestamp or of a backup label. */
     private static final Pattern NUMBER = Pattern.compile("\\d{1,20}(?:[kMGT]?B|[mu]?s|min|[hdZFDI]|T\\d{2,6}Z?)?");
 
-    /** Matches an LSN or the name of a WAL file. */
-    private static final Pattern WAL =
-            Pattern.compile("\\b(?:[0-9A-F]{1,5}/[0-9A-F]{1,8}|0000[0-9A-F]{4}(?:[0-9A-F]{16})?)\\b");
+    /** Matches an LSN, the name of a WAL file or an ISO 8601 duration. */
+    private static final Pattern POSITION_OR_TIME = Pattern.compile(
+            "\\b(?:[0-9A-F]{1,5}/[0-9A-F]{1,8}|0000[0-9A-F]{4}(?:[0-9A-F]{16})?|PT(?:[0-9.]{1,12}[HMS]){1,3})\\b");
 
     private final Set<String> words = new HashSet<>();
     private final Set<String> values =
@@ -107,7 +107,7 @@ public final class WordFilter {
 
     private boolean isKnown(String token) {
         return token.chars().noneMatch(Character::isISOControl)
-                && wordsOf(WAL.matcher(token).replaceAll("0"))
+                && wordsOf(POSITION_OR_TIME.matcher(token).replaceAll("0"))
                         .allMatch(word -> words.contains(word.toLowerCase(Locale.ROOT))
                                 || NUMBER.matcher(word).matches());
     }

@@ -17,7 +17,7 @@ class RedactionTest {
     @Test
     void ordinary_messages_are_unchanged() {
         String line =
-                "2026-01-02T03:04:05.678Z WARN  AgentLoop: an operation failed after 500ms lsn=\"1A/3000F28\" 00000002000000000000001F";
+                "2026-01-02T03:04:05.678Z WARN  AgentLoop: the deadline has passed: PT4H3M10.41S 500ms lsn=\"1A/3000F28\" 00000002000000000000001F";
         assertThat(words.apply(line)).isEqualTo(line);
     }
 
