@@ -164,10 +164,44 @@ class StandbyClusterIT {
         active.succeed(PROMOTE);
         active.succeed("backup now");
         active.succeed("backup verify");
-        System.out.println(active.run("status").output() + active.succeed("backup list") + active.succeed("history") + standby.run("status").output());
     }
 
-    private void createActive() throws IOException {
+    @Test
+void one_timeline_number_with_two_histories_forces_a_clone() throws Exception {
+ active = new HostedCluster(hosts, "west", List.of("n1"));
+ standby = new HostedCluster(hosts, "plain", List.of("n4"));
+ createActive();
+ asSuperuser("n1", "-c 'SET ROLE app' -c 'CREATE TABLE rows (id bigint)'");
+ Path pgCtl = Path.of(Files.readString(hosts.data("n1").resolve("postmaster.opts")).split(" ", -1)[0]).resolveSibling("pg_ctl");
+ hosts.type("n4", """
+         set -e
+         export PGDATA=$QUORATE_POSTGRES_DATA PGPASSWORD=%s
+         pg_basebackup -D $PGDATA -h %s -U quorate_replication --checkpoint=fast
+         cd $PGDATA
+         rmdir standby.signal recovery.signal
+         touch standby.signal
+         echo 'host replication all all scram-sha-256' >>pg_hba.conf
+         %3$s start -l ../server.log -o "-h 0.0.0.0 -k $HOME -c wal_log_hints=on -c wal_keep_size=1GB"
+         %3$s promote
+         """.formatted(active.password("replication"), active.addresses(), pgCtl)).checkedOutput();
+ asSuperuser("n4", "-c 'INSERT INTO rows SELECT generate_series(1, 10000)'");
+ asSuperuser("n1", "-c 'INSERT INTO rows VALUES (-1)'");
+ hosts.stop("n1");
+ hosts.startService("n1");
+ active.awaitPrimary();
+ try (ServerProbe plain = probe("n4")) {
+  assertThat(sql(active, "SELECT " + TIMELINE)).isEqualTo(plain.value("SELECT " + TIMELINE));
+ }
+
+ active.succeed(demote());
+
+ awaitRows("n1", Set.of(1L, 10_000L));
+ assertThat(sql(active, "SELECT min(id) FROM rows")).isEqualTo("1");
+ assertThat(active.logged("n1", CLONE)).isOne();
+ assertThat(hosts.records()).contains("has another history");
+}
+
+private void createActive() throws IOException {
         active.create("");
         active.awaitPrimary();
         password = active.password("application");

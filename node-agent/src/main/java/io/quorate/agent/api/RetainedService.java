@@ -112,7 +112,7 @@ public final class RetainedService extends RetainedServiceGrpc.RetainedServiceIm
                         views.now().state().replacements()));
         ClusterView view = views.now();
         if (view.primary().isEmpty()
-                && !ClusterConditions.isSourceUp(view)
+                && !view.isSourceUp()
                 && entry.system().isPresent()
                 && entry.system().equals(view.state().systemIdentifier())) {
             item.addUses("recovering the cluster, which has no reachable primary");

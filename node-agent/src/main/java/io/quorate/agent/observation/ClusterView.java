@@ -1,5 +1,6 @@
 package io.quorate.agent.observation;
 
+import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Lsn;
@@ -115,7 +116,7 @@ public record ClusterView(ClusterState state, Map<NodeId, SeenStatus> statuses, 
     public Optional<Long> lagOf(NodeId node) {
         Optional<WalPosition> ahead = primary()
                 .flatMap(this::positionOf)
-                .or(() -> state.sourceServer().map(SourceServer::position));
+                .or(() -> state.sourceServer().filter(server -> isSourceUp()).map(SourceServer::position));
         Optional<WalPosition> behind = positionOf(node);
         if (ahead.isEmpty()
                 || behind.isEmpty()
@@ -149,5 +150,14 @@ public record ClusterView(ClusterState state, Map<NodeId, SeenStatus> statuses, 
         return timeline.isPresent() && lsn.isPresent()
                 ? Optional.of(new WalPosition(timeline.get(), lsn.get()))
                 : Optional.empty();
+    }
+
+    /** Returns true if this is a standby cluster whose source has a primary that no node has failed to reach. */
+    public boolean isSourceUp() {
+        return state.sourceServer().filter(SourceServer::isPrimary).isPresent()
+                && state.members().keySet().stream()
+                        .flatMap(node -> fresh(node).stream())
+                        .flatMap(status -> status.remarks().problems().stream())
+                        .noneMatch(problem -> problem.code() == ProblemCode.SOURCE_UNAVAILABLE);
     }
 }

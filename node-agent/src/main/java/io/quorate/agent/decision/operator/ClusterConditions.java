@@ -38,15 +38,6 @@ public final class ClusterConditions {
 
     private ClusterConditions() {}
 
-    /** Returns true if this is a standby cluster whose source has a primary that no node has failed to reach. */
-    public static boolean isSourceUp(ClusterView view) {
-        return view.state().sourceServer().filter(SourceServer::isPrimary).isPresent()
-                && view.state().members().keySet().stream()
-                        .flatMap(node -> view.fresh(node).stream())
-                        .flatMap(status -> status.remarks().problems().stream())
-                        .noneMatch(problem -> problem.code() == ProblemCode.SOURCE_UNAVAILABLE);
-    }
-
     private static Conditions<ClusterView> with(Condition<ClusterView> pause) {
         return Conditions.<ClusterView>of(Condition.single(
                         "the cluster has been created",

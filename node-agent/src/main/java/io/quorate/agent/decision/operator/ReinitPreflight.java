@@ -27,7 +27,7 @@ public final class ReinitPreflight {
                     "the primary has every write: it is reachable, and its epoch is established; or the source of a standby cluster has a primary",
                     server -> when(
                             server.view().state().isFollowing()
-                                    ? !ClusterConditions.isSourceUp(server.view())
+                                    ? !server.view().isSourceUp()
                                     : server.view().primary().isEmpty()
                                             || (server.view()
                                                             .state()

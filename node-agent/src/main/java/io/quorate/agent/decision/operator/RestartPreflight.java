@@ -29,7 +29,7 @@ public final class RestartPreflight {
             .then(Condition.single(
                     "the cluster, or the source of a standby cluster, has a primary",
                     server -> when(
-                            server.view().primary().isEmpty() && !ClusterConditions.isSourceUp(server.view()),
+                            server.view().primary().isEmpty() && !server.view().isSourceUp(),
                             server.view().state().isFollowing()
                                     ? "the source has no primary, and a promotion may need " + server.node()
                                     : "the cluster has no primary, and the election of a new one may need "
