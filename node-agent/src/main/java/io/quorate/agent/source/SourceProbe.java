@@ -54,7 +54,9 @@ final class SourceProbe implements AutoCloseable {
     private final Map<String, ServerSession> sessions = new ConcurrentHashMap<>();
     private final Map<String, Identity> identities = new ConcurrentHashMap<>();
 
-    /** The last result of the replication commands, and the progress of the server at that time. */
+    private final Map<String, List<String>> upstreams = new ConcurrentHashMap<>();
+
+/** The last result of the replication commands, and the progress of the server at that time. */
     private record Identity(long system, SourceServer server, String progress) {}
 
     SourceProbe(Source source, String password) {
@@ -79,7 +81,7 @@ final class SourceProbe implements AutoCloseable {
      */
     List<SourceHost> ask(Collection<Member> members, boolean needsStandbys) throws InterruptedException {
         List<Callable<SourceHost>> calls = source.hosts().stream()
-                .<Callable<SourceHost>>map(host -> () -> askHost(host, members, needsStandbys))
+                .<Callable<SourceHost>>map(host -> () -> askHost(host, needsStandbys))
                 .toList();
         List<SourceHost> hosts = new ArrayList<>();
         for (Future<SourceHost> answer : threads.executor().invokeAll(calls)) {
@@ -92,18 +94,36 @@ final class SourceProbe implements AutoCloseable {
         hosts.removeIf(host -> host instanceof Known known
                 && known.isManaged()
                 && !membersAt(List.of(known.server().address()), members).isEmpty());
-        return hosts;
+        hosts.replaceAll(host -> needsStandbys && host instanceof Known known ? new Known(known.server(), known.systemIdentifier(), known.majorVersion(), known.isManaged(), membersAt(upstreamsOf(known.server().address()), members), known.demotedAt()) : host);
+return hosts;
     }
 
-    private SourceHost askHost(String host, Collection<Member> members, boolean needsStandbys) {
+/** Returns the host's upstreams, and those of the source hosts among them. */
+private List<String> upstreamsOf(String host) {
+ List<String> reached = new ArrayList<>(upstreams.getOrDefault(host, List.of()));
+ for (int i = 0; i < reached.size(); i++) {
+  for (String other : source.hosts()) {
+   if (isSame(other, reached.get(i))) {
+    reached.addAll(upstreams.getOrDefault(other, List.of()).stream().filter(next -> !reached.contains(next)).toList());
+   }
+  }
+ }
+ return reached;
+}
+
+private static boolean isSame(String address, String other) {
+ return address.equals(other) || HostName.socketAddress(address).equals(HostName.socketAddress(other));
+}
+
+    private SourceHost askHost(String host, boolean needsStandbys) {
         boolean wasConnected = sessions.containsKey(host);
         try {
-            return query(host, members, needsStandbys);
+            return query(host, needsStandbys);
         } catch (SQLException e) {
             Optional.ofNullable(sessions.remove(host)).ifPresent(ServerSession::abort);
             identities.remove(host);
             if (wasConnected && !ServerSession.isTimeout(e)) {
-                return askHost(host, members, needsStandbys);
+                return askHost(host, needsStandbys);
             }
             boolean isSilent = e.getSQLState() == null || e.getSQLState().matches("0800[136]");
             String message = String.valueOf(e.getMessage()).replaceFirst("(?s)(\\. |\\.?\n|\\.$).*", "");
@@ -114,7 +134,7 @@ final class SourceProbe implements AutoCloseable {
         }
     }
 
-    private Known query(String host, Collection<Member> members, boolean needsStandbys) throws SQLException {
+    private Known query(String host, boolean needsStandbys) throws SQLException {
         List<Optional<String>> row = session(host).row(QUERY);
         boolean isPrimary = row.get(0).equals(Optional.of("f"));
         String progress = row.get(1).orElse("");
@@ -135,14 +155,14 @@ final class SourceProbe implements AutoCloseable {
                 : identity.server;
         Optional<String[]> demotion =
                 row.get(4).map(text -> text.split(" ", -1)).filter(parts -> parts.length == 3);
-        List<String> upstreams = demotion.map(parts -> List.of(parts[2].split(",")))
-                .orElseGet(() -> hostsIn(row.get(5).orElse("")));
+        upstreams.put(host, demotion.map(parts -> List.of(parts[2].split(",")))
+                .orElseGet(() -> hostsIn(row.get(5).orElse(""))));
         return new Known(
                 server,
                 identity.system,
                 Integer.parseInt(row.get(2).orElseThrow()) / 10_000,
                 row.get(3).isPresent(),
-                needsStandbys ? membersAt(upstreams, members) : Set.of(),
+                Set.of(),
                 demotion.map(parts -> new WalPosition(new Timeline(Long.parseLong(parts[0])), Lsn.parse(parts[1]))));
     }
 
@@ -190,9 +210,7 @@ final class SourceProbe implements AutoCloseable {
         return members.stream()
                 .filter(Member::isData)
                 .filter(member -> addresses.stream()
-                        .anyMatch(address -> address.equals(member.postgresAddress())
-                                || HostName.socketAddress(address)
-                                        .equals(HostName.socketAddress(member.postgresAddress()))))
+                        .anyMatch(address -> isSame(address, member.postgresAddress())))
                 .map(Member::id)
                 .collect(Collectors.toSet());
     }

@@ -188,7 +188,8 @@ public record PromotionCheck(
     /**
      * Returns true if the source was demoted to follow this cluster, at the checkpoint that ends this node's WAL. Recovery
      * alone proves nothing, because a source in its own switchover looks the same. A Quorate cluster records the checkpoint in
-     * its Raft log, so one host speaks for all. Of another source, every host must answer.
+     * its Raft log, so one host speaks for all. Of another source, every host must lead here,
+     * because a single one may have missed a promotion.
      */
     private boolean isSourceDemoted() {
         boolean isSourcesCheckpoint = checkpoint
@@ -200,7 +201,7 @@ public record PromotionCheck(
         return isSourcesCheckpoint
                 && (survey.known().anyMatch(Known::isManaged)
                         ? followers.anyMatch(host -> host.demotedAt().equals(checkpoint))
-                        : haveAllAnswered() && followers.findAny().isPresent());
+                        : haveAllAnswered() && followers.count() == survey.hosts().size());
     }
 
     private boolean haveAllAnswered() {

@@ -15,7 +15,8 @@ public sealed interface SourceHost {
      * A host that has answered.
      *
      * @param isManaged true if a Quorate agent has started the server
-     * @param follows the members of this cluster that the server, or its cluster, is configured to stream from
+     * @param follows the members of this cluster that the server, or its cluster, is configured to stream from,
+     *     directly or through other source hosts
      * @param demotedAt the shutdown checkpoint with which its Quorate cluster was demoted
      */
     record Known(
