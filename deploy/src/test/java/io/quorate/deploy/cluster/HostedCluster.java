@@ -1,13 +1,15 @@
 package io.quorate.deploy.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import java.util.stream.Collectors;
-import java.nio.file.Files;
+
 import java.io.IOException;
-import java.util.stream.IntStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
 /** One of several clusters on fresh hosts. The nodes of each cluster are called n1, n2 and so on, so that their names collide. */
 record HostedCluster(FreshHosts machines, String name, List<String> hosts) {
     String host(String node) {
@@ -15,7 +17,9 @@ record HostedCluster(FreshHosts machines, String name, List<String> hosts) {
     }
 
     List<String> nodes() {
-        return IntStream.rangeClosed(1, hosts.size()).mapToObj(number -> "n" + number).toList();
+        return IntStream.rangeClosed(1, hosts.size())
+                .mapToObj(number -> "n" + number)
+                .toList();
     }
 
     String addresses() {
@@ -27,11 +31,18 @@ record HostedCluster(FreshHosts machines, String name, List<String> hosts) {
     }
 
     String password(String role) throws IOException {
-        return Files.readString(state("n1").resolveSibling("etc/secrets/" + role + ".password")).strip();
+        return Files.readString(state("n1").resolveSibling("etc/secrets/" + role + ".password"))
+                .strip();
     }
 
     ProgramRun init(String options) {
-        return machines.type(host("n1"), "quorate-agent init " + name + nodes().stream().map(node -> " " + node + "=" + machines.address(host(node))).collect(Collectors.joining()) + " " + options);
+        return machines.type(
+                host("n1"),
+                "quorate-agent init " + name
+                        + nodes().stream()
+                                .map(node -> " " + node + "=" + machines.address(host(node)))
+                                .collect(Collectors.joining())
+                        + " " + options);
     }
 
     void create(String options) {
@@ -39,19 +50,28 @@ record HostedCluster(FreshHosts machines, String name, List<String> hosts) {
         assertThat(init.exitCode()).as(init.output()).isZero();
         machines.startService(hosts.get(0));
         for (int i = 1; i < hosts.size(); i++) {
-            assertThat(machines.type(hosts.get(i), InvitationIT.joinCommands(init).get(i - 1)).checkedOutput()).isNotEmpty();
+            assertThat(machines.type(
+                                    hosts.get(i),
+                                    InvitationIT.joinCommands(init).get(i - 1))
+                            .checkedOutput())
+                    .isNotEmpty();
             machines.startService(hosts.get(i));
         }
     }
 
     /** Runs clusterctl in this process. The arguments are separated by spaces. */
     ProgramRun run(String arguments) {
-        return InProcessClusterctl.run(state("n1").resolve("tls/operator.pem").toString(), hosts.stream().map(host -> machines.address(host, 7401)).collect(Collectors.joining(",")), arguments.split(" "));
+        return InProcessClusterctl.run(
+                state("n1").resolve("tls/operator.pem").toString(),
+                hosts.stream().map(host -> machines.address(host, 7401)).collect(Collectors.joining(",")),
+                arguments.split(" "));
     }
 
     String succeed(String arguments) {
         ProgramRun run = run(arguments);
-        assertThat(run.exitCode()).as(() -> arguments + ": " + run.output() + describe()).isZero();
+        assertThat(run.exitCode())
+                .as(() -> arguments + ": " + run.output() + describe())
+                .isZero();
         return run.output();
     }
 
@@ -69,15 +89,24 @@ record HostedCluster(FreshHosts machines, String name, List<String> hosts) {
     }
 
     void awaitFollowing() {
-        await("follows its source", status -> nodes().stream().allMatch(node -> status.state(node).equals("streaming")) && status.primary().isEmpty() && !status.hasProblem("source_unavailable", ""));
+        await(
+                "follows its source",
+                status -> nodes().stream().allMatch(node -> status.state(node).equals("streaming"))
+                        && status.primary().isEmpty()
+                        && !status.hasProblem("source_unavailable", ""));
     }
 
     /** Returns how many lines of the node's agent log contain the text. */
     long logged(String node, String text) throws IOException {
-        return Files.readAllLines(machines.log(host(node))).stream().filter(line -> line.contains(text)).count();
+        return Files.readAllLines(machines.log(host(node))).stream()
+                .filter(line -> line.contains(text))
+                .count();
     }
 
     private String describe() {
-        return run("status").output() + hosts.stream().map(host -> LocalCluster.end(machines.log(host))).collect(Collectors.joining());
+        return run("status").output()
+                + hosts.stream()
+                        .map(host -> LocalCluster.end(machines.log(host)))
+                        .collect(Collectors.joining());
     }
 }

@@ -27,18 +27,18 @@ final class InProcessClusterctl {
      * @param endpoints a comma-separated list of agent endpoints
      */
     static ProgramRun run(Path cluster, String endpoints, String... arguments) {
-return run(access(cluster), endpoints, arguments);
-}
+        return run(access(cluster), endpoints, arguments);
+    }
 
-static ProgramRun run(String access, String endpoints, String... arguments) {
+    static ProgramRun run(String access, String endpoints, String... arguments) {
         List<String> all = new ArrayList<>(List.of("--endpoints=" + endpoints));
         all.addAll(List.of(arguments));
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         try (PrintWriter stdout = new PrintWriter(out);
                 PrintWriter stderr = new PrintWriter(err)) {
-            int exitCode = ClusterctlMain.run(
-                    Map.of("CLUSTERCTL_ACCESS", access), stdout, stderr, all.toArray(String[]::new));
+            int exitCode =
+                    ClusterctlMain.run(Map.of("CLUSTERCTL_ACCESS", access), stdout, stderr, all.toArray(String[]::new));
             return new ProgramRun(exitCode, out.toString(), err.toString());
         }
     }

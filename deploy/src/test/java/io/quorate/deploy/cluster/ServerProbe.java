@@ -29,17 +29,17 @@ final class ServerProbe implements AutoCloseable {
     private static final String CONNECTION_REJECTED = "28000";
 
     private final String url;
-private final String epochExpression;
+    private final String epochExpression;
     private @Nullable Connection connection;
     private long lastAttempt = System.nanoTime() - BETWEEN_ATTEMPTS.toNanos();
 
     ServerProbe(String url) {
-this(url, "current_setting('quorate.epoch')");
-}
+        this(url, "current_setting('quorate.epoch')");
+    }
 
-/** Creates a probe with another SQL expression for the number that increases with every promotion. */
-ServerProbe(String url, String epochExpression) {
-this.epochExpression = epochExpression;
+    /** Creates a probe with another SQL expression for the number that increases with every promotion. */
+    ServerProbe(String url, String epochExpression) {
+        this.epochExpression = epochExpression;
         this.url = url;
     }
 

@@ -1,23 +1,23 @@
 package io.quorate.deploy.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import java.time.Duration;
-import java.nio.file.Path;
-import java.util.Map;
-import java.util.List;
-import java.sql.SQLException;
-import java.util.Set;
-import java.nio.file.Files;
-import java.io.IOException;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Tag;
-import java.util.HashMap;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** Tests two Quorate clusters of which one follows the other. Needs root. */
 @Tag("slow")
@@ -49,8 +49,14 @@ class StandbyClusterIT {
         createActive();
         createStandby("");
         long clones = hosts.records().split(CLONE, -1).length;
-        try (InsertLoad load = InsertLoad.start(url(active.addresses() + "," + standby.addresses()) + "&targetServerType=primary&hostRecheckSeconds=0", "rows", Duration.ofMillis(300), "SELECT " + TIMELINE);
-                WritableWatch watch = WritableWatch.on(HOSTS.stream().map(this::probe).toList())) {
+        try (InsertLoad load = InsertLoad.start(
+                        url(active.addresses() + "," + standby.addresses())
+                                + "&targetServerType=primary&hostRecheckSeconds=0",
+                        "rows",
+                        Duration.ofMillis(300),
+                        "SELECT " + TIMELINE);
+                WritableWatch watch =
+                        WritableWatch.on(HOSTS.stream().map(this::probe).toList())) {
             for (int round = 0; round < Integer.getInteger("standby.switchovers", 10); round++) {
                 active.succeed(demote());
                 assertThat(standby.succeed(PROMOTE)).contains("no loss");
@@ -63,7 +69,8 @@ class StandbyClusterIT {
                 swap(load, victim + " killed in the demotion");
                 String former = active.status().primary().orElseThrow();
                 active.succeed(demote());
-                hosts.stop(active.host(victim.equals("coordinator") ? active.status().coordinator() : former));
+                hosts.stop(active.host(
+                        victim.equals("coordinator") ? active.status().coordinator() : former));
                 killDuring(standby, PROMOTE, "N33", victim);
                 restartStopped();
                 swap(load, victim + " killed in the promotion");
@@ -77,7 +84,8 @@ class StandbyClusterIT {
             System.out.println(acknowledged.size() + " acknowledged rows are on all nodes");
         }
         assertThat(hosts.records().split(CLONE, -1).length).isEqualTo(clones);
-        assertThat(hosts.records() + standby.run("-o json status").output()).doesNotContain(active.password("replication"));
+        assertThat(hosts.records() + standby.run("-o json status").output())
+                .doesNotContain(active.password("replication"));
         returnsAfterConfirmedPromotion();
     }
 
@@ -88,7 +96,9 @@ class StandbyClusterIT {
         standby.await("streams without n2", status -> status.streamsFrom("n3", "source-cluster"));
         String lost = active.status().primary().orElseThrow();
         hosts.stop(active.host(lost));
-        active.await("fails over", status -> status.primary().filter(node -> !node.equals(lost)).isPresent());
+        active.await(
+                "fails over",
+                status -> status.primary().filter(node -> !node.equals(lost)).isPresent());
         restartStopped();
         active.awaitPrimary();
         standby.awaitFollowing();
@@ -100,7 +110,9 @@ class StandbyClusterIT {
         ProgramRun unconfirmed = standby.run(PROMOTE);
         assertThat(unconfirmed.exitCode()).as(unconfirmed.output()).isEqualTo(1);
         assertThat(unconfirmed.stderr()).contains("add --source-is-off");
-        assertThat(standby.succeed(PROMOTE + " --source-is-off")).contains("are lost").doesNotContain("no loss");
+        assertThat(standby.succeed(PROMOTE + " --source-is-off"))
+                .contains("are lost")
+                .doesNotContain("no loss");
         sql(standby, "INSERT INTO rows VALUES (-10) RETURNING id");
 
         restartStopped();
@@ -133,7 +145,11 @@ class StandbyClusterIT {
         active.succeed("settings set wal_keep_size=0 max_wal_size=32MB min_wal_size=32MB");
         active.succeed("restart --pending --in-place --yes");
         active.succeed("backup now");
-        asSuperuser("n1", "-c 'SET ROLE app' -c 'CREATE TABLE rows AS SELECT 1::bigint AS id'" + " -c 'RESET ROLE' -c 'SELECT pg_switch_wal()' -c 'SELECT pg_sleep(0.5)' -c CHECKPOINT".repeat(6));
+        asSuperuser(
+                "n1",
+                "-c 'SET ROLE app' -c 'CREATE TABLE rows AS SELECT 1::bigint AS id'"
+                        + " -c 'RESET ROLE' -c 'SELECT pg_switch_wal()' -c 'SELECT pg_sleep(0.5)' -c CHECKPOINT"
+                                .repeat(6));
 
         ProgramRun refused = standby.init("--source 'host=" + active.addresses() + " password=mistyped'");
         assertThat(refused.output()).contains("password authentication failed").doesNotContain("mistyped");
@@ -146,9 +162,13 @@ class StandbyClusterIT {
 
         active.succeed("settings set --add-slot standby_east");
         String slot = "SELECT count(*) FROM pg_replication_slots WHERE slot_name = 'standby_east'";
-        hosts.awaitThat("the slot exists", Incident.STREAMS, () -> sql(active, slot).equals("1"));
+        hosts.awaitThat(
+                "the slot exists", Incident.STREAMS, () -> sql(active, slot).equals("1"));
         String end = sql(active, "INSERT INTO rows VALUES (2) RETURNING pg_current_wal_insert_lsn()");
-        hosts.awaitThat("the slot advances", Incident.STREAMS, () -> sql(active, slot + " AND restart_lsn >= '" + end + "'").equals("1"));
+        hosts.awaitThat(
+                "the slot advances",
+                Incident.STREAMS,
+                () -> sql(active, slot + " AND restart_lsn >= '" + end + "'").equals("1"));
 
         active.succeed(demote());
         assertThat(sql(active, slot)).isEqualTo("0");
@@ -158,7 +178,9 @@ class StandbyClusterIT {
         String timeline = sql(standby, "SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)");
         asSuperuser("n4", "-c 'INSERT INTO rows VALUES (3)' -c 'SELECT pg_switch_wal()'");
         active.awaitFollowing();
-        assertThat(hosts.type("n1", "find " + repository + " -name '" + timeline + "*'").checkedOutput()).isEmpty();
+        assertThat(hosts.type("n1", "find " + repository + " -name '" + timeline + "*'")
+                        .checkedOutput())
+                .isEmpty();
 
         standby.succeed("standby-cluster demote --yes --source host=" + active.addresses());
         active.succeed(PROMOTE);
@@ -167,13 +189,15 @@ class StandbyClusterIT {
     }
 
     @Test
-void one_timeline_number_with_two_histories_forces_a_clone() throws Exception {
- active = new HostedCluster(hosts, "west", List.of("n1"));
- standby = new HostedCluster(hosts, "plain", List.of("n4"));
- createActive();
- asSuperuser("n1", "-c 'SET ROLE app' -c 'CREATE TABLE rows (id bigint)'");
- Path pgCtl = Path.of(Files.readString(hosts.data("n1").resolve("postmaster.opts")).split(" ", -1)[0]).resolveSibling("pg_ctl");
- hosts.type("n4", """
+    void one_timeline_number_with_two_histories_forces_a_clone() throws Exception {
+        active = new HostedCluster(hosts, "west", List.of("n1"));
+        standby = new HostedCluster(hosts, "plain", List.of("n4"));
+        createActive();
+        asSuperuser("n1", "-c 'SET ROLE app' -c 'CREATE TABLE rows (id bigint)'");
+        Path pgCtl = Path.of(Files.readString(hosts.data("n1").resolve("postmaster.opts"))
+                        .split(" ", -1)[0])
+                .resolveSibling("pg_ctl");
+        hosts.type("n4", """
          set -e
          export PGDATA=$QUORATE_POSTGRES_DATA PGPASSWORD=%s
          pg_basebackup -D $PGDATA -h %s -U quorate_replication --checkpoint=fast
@@ -183,32 +207,34 @@ void one_timeline_number_with_two_histories_forces_a_clone() throws Exception {
          echo 'host replication all all scram-sha-256' >>pg_hba.conf
          %3$s start -l ../server.log -o "-h 0.0.0.0 -k $HOME -c wal_log_hints=on -c wal_keep_size=1GB"
          %3$s promote
-         """.formatted(active.password("replication"), active.addresses(), pgCtl)).checkedOutput();
- asSuperuser("n4", "-c 'INSERT INTO rows SELECT generate_series(1, 10000)'");
- asSuperuser("n1", "-c 'INSERT INTO rows VALUES (-1)'");
- hosts.stop("n1");
- hosts.startService("n1");
- active.awaitPrimary();
- try (ServerProbe plain = probe("n4")) {
-  assertThat(sql(active, "SELECT " + TIMELINE)).isEqualTo(plain.value("SELECT " + TIMELINE));
- }
+         """.formatted(active.password("replication"), active.addresses(), pgCtl))
+                .checkedOutput();
+        asSuperuser("n4", "-c 'INSERT INTO rows SELECT generate_series(1, 10000)'");
+        asSuperuser("n1", "-c 'INSERT INTO rows VALUES (-1)'");
+        hosts.stop("n1");
+        hosts.startService("n1");
+        active.awaitPrimary();
+        try (ServerProbe plain = probe("n4")) {
+            assertThat(sql(active, "SELECT " + TIMELINE)).isEqualTo(plain.value("SELECT " + TIMELINE));
+        }
 
- active.succeed(demote());
+        active.succeed(demote());
 
- awaitRows("n1", Set.of(1L, 10_000L));
- assertThat(sql(active, "SELECT min(id) FROM rows")).isEqualTo("1");
- assertThat(active.logged("n1", CLONE)).isOne();
- assertThat(hosts.records()).contains("has another history");
-}
+        awaitRows("n1", Set.of(1L, 10_000L));
+        assertThat(sql(active, "SELECT min(id) FROM rows")).isEqualTo("1");
+        assertThat(active.logged("n1", CLONE)).isOne();
+        assertThat(hosts.records()).contains("has another history");
+    }
 
-private void createActive() throws IOException {
+    private void createActive() throws IOException {
         active.create("");
         active.awaitPrimary();
         password = active.password("application");
     }
 
     private void createStandby(String options) throws IOException {
-        standby.create("--source 'host=" + active.addresses() + " password=" + active.password("replication") + "' " + options);
+        standby.create("--source 'host=" + active.addresses() + " password=" + active.password("replication") + "' "
+                + options);
         standby.awaitFollowing();
     }
 
@@ -224,17 +250,25 @@ private void createActive() throws IOException {
             before.put(node, cluster.logged(node, rule));
         }
         Path pid = cluster.state("n1").resolveSibling("clusterctl.pid");
-        CompletableFuture<ProgramRun> first = CompletableFuture.supplyAsync(() -> hosts.runUnrecorded(cluster.host("n1"), "echo $$ >" + pid + "; exec clusterctl " + command));
-        String primary = Awaitility.await().atMost(Incident.STREAMS).pollInterval(Duration.ofMillis(20)).until(() -> {
-            for (String node : cluster.nodes()) {
-                if (cluster.logged(node, rule) > before.getOrDefault(node, 0L)) {
-                    return node;
-                }
-            }
-            return first.isDone() ? first.join().checkedOutput() : "";
-        }, cluster.nodes()::contains);
+        CompletableFuture<ProgramRun> first = CompletableFuture.supplyAsync(
+                () -> hosts.runUnrecorded(cluster.host("n1"), "echo $$ >" + pid + "; exec clusterctl " + command));
+        String primary = Awaitility.await()
+                .atMost(Incident.STREAMS)
+                .pollInterval(Duration.ofMillis(20))
+                .until(
+                        () -> {
+                            for (String node : cluster.nodes()) {
+                                if (cluster.logged(node, rule) > before.getOrDefault(node, 0L)) {
+                                    return node;
+                                }
+                            }
+                            return first.isDone() ? first.join().checkedOutput() : "";
+                        },
+                        cluster.nodes()::contains);
         if (victim.equals("clusterctl")) {
-            assertThat(NodeProcesses.signal("KILL", Long.parseLong(Files.readString(pid).strip()))).isTrue();
+            assertThat(NodeProcesses.signal(
+                            "KILL", Long.parseLong(Files.readString(pid).strip())))
+                    .isTrue();
         } else {
             hosts.stop(cluster.host(victim.equals("primary") ? primary : coordinator));
         }
@@ -252,7 +286,8 @@ private void createActive() throws IOException {
         standby = former;
         int before = load.count();
         hosts.awaitThat("writes continue", Incident.WRITABLE, () -> load.count() > before);
-        System.out.println(what + ": writes stopped for " + load.acknowledgements().longestGap());
+        System.out.println(
+                what + ": writes stopped for " + load.acknowledgements().longestGap());
         active.awaitPrimary();
         standby.awaitFollowing();
         load.acknowledgements().resetGaps();
@@ -269,7 +304,11 @@ private void createActive() throws IOException {
     }
 
     private void asSuperuser(String host, String arguments) {
-        hosts.type(host, "psql -v ON_ERROR_STOP=1 -h \"$(sed -n 5p $QUORATE_POSTGRES_DATA/postmaster.pid)\" -U postgres app " + arguments).checkedOutput();
+        hosts.type(
+                        host,
+                        "psql -v ON_ERROR_STOP=1 -h \"$(sed -n 5p $QUORATE_POSTGRES_DATA/postmaster.pid)\" -U postgres app "
+                                + arguments)
+                .checkedOutput();
     }
 
     private String sql(HostedCluster cluster, String query) throws SQLException {

@@ -2,7 +2,6 @@ package io.quorate.agent.api;
 
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
-import io.quorate.agent.decision.operator.ClusterConditions;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.operations.OperationHandle;
 import io.quorate.agent.operations.RunningOperations;

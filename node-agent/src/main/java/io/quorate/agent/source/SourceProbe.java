@@ -56,7 +56,7 @@ final class SourceProbe implements AutoCloseable {
 
     private final Map<String, List<String>> upstreams = new ConcurrentHashMap<>();
 
-/** The last result of the replication commands, and the progress of the server at that time. */
+    /** The last result of the replication commands, and the progress of the server at that time. */
     private record Identity(long system, SourceServer server, String progress) {}
 
     SourceProbe(Source source, String password) {
@@ -94,26 +94,36 @@ final class SourceProbe implements AutoCloseable {
         hosts.removeIf(host -> host instanceof Known known
                 && known.isManaged()
                 && !membersAt(List.of(known.server().address()), members).isEmpty());
-        hosts.replaceAll(host -> needsStandbys && host instanceof Known known ? new Known(known.server(), known.systemIdentifier(), known.majorVersion(), known.isManaged(), membersAt(upstreamsOf(known.server().address()), members), known.demotedAt()) : host);
-return hosts;
+        hosts.replaceAll(host -> needsStandbys && host instanceof Known known
+                ? new Known(
+                        known.server(),
+                        known.systemIdentifier(),
+                        known.majorVersion(),
+                        known.isManaged(),
+                        membersAt(upstreamsOf(known.server().address()), members),
+                        known.demotedAt())
+                : host);
+        return hosts;
     }
 
-/** Returns the host's upstreams, and those of the source hosts among them. */
-private List<String> upstreamsOf(String host) {
- List<String> reached = new ArrayList<>(upstreams.getOrDefault(host, List.of()));
- for (int i = 0; i < reached.size(); i++) {
-  for (String other : source.hosts()) {
-   if (isSame(other, reached.get(i))) {
-    reached.addAll(upstreams.getOrDefault(other, List.of()).stream().filter(next -> !reached.contains(next)).toList());
-   }
-  }
- }
- return reached;
-}
+    /** Returns the host's upstreams, and those of the source hosts among them. */
+    private List<String> upstreamsOf(String host) {
+        List<String> reached = new ArrayList<>(upstreams.getOrDefault(host, List.of()));
+        for (int i = 0; i < reached.size(); i++) {
+            for (String other : source.hosts()) {
+                if (isSame(other, reached.get(i))) {
+                    reached.addAll(upstreams.getOrDefault(other, List.of()).stream()
+                            .filter(next -> !reached.contains(next))
+                            .toList());
+                }
+            }
+        }
+        return reached;
+    }
 
-private static boolean isSame(String address, String other) {
- return address.equals(other) || HostName.socketAddress(address).equals(HostName.socketAddress(other));
-}
+    private static boolean isSame(String address, String other) {
+        return address.equals(other) || HostName.socketAddress(address).equals(HostName.socketAddress(other));
+    }
 
     private SourceHost askHost(String host, boolean needsStandbys) {
         boolean wasConnected = sessions.containsKey(host);
@@ -155,8 +165,10 @@ private static boolean isSame(String address, String other) {
                 : identity.server;
         Optional<String[]> demotion =
                 row.get(4).map(text -> text.split(" ", -1)).filter(parts -> parts.length == 3);
-        upstreams.put(host, demotion.map(parts -> List.of(parts[2].split(",")))
-                .orElseGet(() -> hostsIn(row.get(5).orElse(""))));
+        upstreams.put(
+                host,
+                demotion.map(parts -> List.of(parts[2].split(",")))
+                        .orElseGet(() -> hostsIn(row.get(5).orElse(""))));
         return new Known(
                 server,
                 identity.system,
@@ -209,8 +221,7 @@ private static boolean isSame(String address, String other) {
     private static Set<NodeId> membersAt(List<String> addresses, Collection<Member> members) {
         return members.stream()
                 .filter(Member::isData)
-                .filter(member -> addresses.stream()
-                        .anyMatch(address -> isSame(address, member.postgresAddress())))
+                .filter(member -> addresses.stream().anyMatch(address -> isSame(address, member.postgresAddress())))
                 .map(Member::id)
                 .collect(Collectors.toSet());
     }

@@ -1,37 +1,78 @@
 package io.quorate.agent.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import java.util.stream.Collectors;
-import org.junit.jupiter.api.Test;
-import io.quorate.consensus.model.Source;
-import java.util.Random;
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.quorate.consensus.model.Source;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ConnectionStringTest {
     @ParameterizedTest
-    @ValueSource(strings = {"host=db1,::1 port=,6432 password='a b+c' sslmode=require", " host = 'db1, [::1]' port=5432,6432 password=a\\ b+c sslmode=require\n", "postgresql://quorate_replication:a%20b+c@db1,[::1]:6432/postgres?sslmode=require"})
+    @ValueSource(
+            strings = {
+                "host=db1,::1 port=,6432 password='a b+c' sslmode=require",
+                " host = 'db1, [::1]' port=5432,6432 password=a\\ b+c sslmode=require\n",
+                "postgresql://quorate_replication:a%20b+c@db1,[::1]:6432/postgres?sslmode=require"
+            })
     void keywords_and_uris_name_the_same_source(String text) {
         assertThat(source(text)).isEqualTo(new Source(List.of("db1:5432", "[::1]:6432"), true, "", ""));
         assertThat(ConnectionString.parse(text).value("password")).contains("a b+c");
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', value = {"host=/tmp|invalid host", "host=a,b,c port=1,2|one port for all", "host=a port=70000|70000", "host=a user=replicator|expected quorate_replication", "host=a sslmode=verify-full|verify-full", "host=a sslkey=k|unsupported keyword", "host=a user=|for user", "host=|invalid host"})
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "host=/tmp|invalid host",
+                "host=a,b,c port=1,2|one port for all",
+                "host=a port=70000|70000",
+                "host=a user=replicator|expected quorate_replication",
+                "host=a sslmode=verify-full|verify-full",
+                "host=a sslkey=k|unsupported keyword",
+                "host=a user=|for user",
+                "host=|invalid host"
+            })
     void an_unusable_string_is_refused_without_its_password(String text, String message) {
-        assertThatIllegalArgumentException().isThrownBy(() -> source(text + " password=secret")).withMessageContaining(message).withMessageNotContaining("secret");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> source(text + " password=secret"))
+                .withMessageContaining(message)
+                .withMessageNotContaining("secret");
     }
 
     @Test
     void random_text_is_read_or_refused_without_its_password() {
-        List<String> pieces = List.of("host=", "port=", "user=", "sslmode=", " password=secret ", "postgresql://", "a", "5", ",", " ", "'", "\\", "[", "]", ":", "@", "%", "?", "&", "\n");
+        List<String> pieces = List.of(
+                "host=",
+                "port=",
+                "user=",
+                "sslmode=",
+                " password=secret ",
+                "postgresql://",
+                "a",
+                "5",
+                ",",
+                " ",
+                "'",
+                "\\",
+                "[",
+                "]",
+                ":",
+                "@",
+                "%",
+                "?",
+                "&",
+                "\n");
         Random random = new Random(1);
         for (int i = 0; i < 20_000; i++) {
-            String text = random.ints(1 + random.nextInt(8), 0, pieces.size()).mapToObj(pieces::get).collect(Collectors.joining());
+            String text = random.ints(1 + random.nextInt(8), 0, pieces.size())
+                    .mapToObj(pieces::get)
+                    .collect(Collectors.joining());
             String result;
             try {
                 result = source(text).toString();

@@ -4,12 +4,10 @@ import io.quorate.agent.decision.Wording;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.common.Hint;
-import io.quorate.common.ProblemCode;
 import io.quorate.common.status.SourceStatus;
 import io.quorate.consensus.model.ClusterRelease;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PauseState;
-import io.quorate.consensus.model.SourceServer;
 import java.util.List;
 import java.util.Optional;
 

@@ -201,7 +201,8 @@ public record PromotionCheck(
         return isSourcesCheckpoint
                 && (survey.known().anyMatch(Known::isManaged)
                         ? followers.anyMatch(host -> host.demotedAt().equals(checkpoint))
-                        : haveAllAnswered() && followers.count() == survey.hosts().size());
+                        : haveAllAnswered()
+                                && followers.count() == survey.hosts().size());
     }
 
     private boolean haveAllAnswered() {

@@ -58,10 +58,10 @@ public final class ManagedFiles {
         context.userFiles().requireReadable();
         if (Files.notExists(context.files().config())) {
             prepareFirstStart();
-if (context.cluster().standby().isPresent()) {
-cleanAutoConfig(context.files().data());
-}
-}
+            if (context.cluster().standby().isPresent()) {
+                cleanAutoConfig(context.files().data());
+            }
+        }
         int version = DataDirectoryProbe.majorVersion(context.files().data())
                 .orElseThrow(() -> new OperationFailed(
                         "could not read PG_VERSION in " + context.files().data()));
@@ -180,8 +180,9 @@ cleanAutoConfig(context.files().data());
         ForeignSettings foreign = new ForeignSettings(context);
         rewriteAutoConfig(data, AutoConfig::clean).forEach(foreign::reportReset);
         // Only an adopted directory has run a server before this node's first start.
-boolean isAdopted = Files.notExists(context.files().config()) && Files.exists(data.resolve("postmaster.opts"));
-if (context.cluster().isFollowing() || (isAdopted && context.cluster().standby().isPresent())) {
+        boolean isAdopted = Files.notExists(context.files().config()) && Files.exists(data.resolve("postmaster.opts"));
+        if (context.cluster().isFollowing()
+                || (isAdopted && context.cluster().standby().isPresent())) {
             rewriteAutoConfig(data, text -> AutoConfig.without(text, setting -> ARCHIVING.contains(setting.name())))
                     .forEach(removed -> LOG.atWarn()
                             .log(

@@ -48,7 +48,7 @@ class PromotionCheckTest {
     @Test
     void another_source_must_follow_this_cluster_and_answer_on_all_hosts() {
         assertThat(check(false, follower(END), follower(END)).verdict()).isEqualTo(Verdict.ACCEPTED);
-assertThat(check(false, follower(END), standby("s2", END)).verdict()).isEqualTo(Verdict.NEEDS_CONFIRMATION);
+        assertThat(check(false, follower(END), standby("s2", END)).verdict()).isEqualTo(Verdict.NEEDS_CONFIRMATION);
         assertThat(check(false, follower(END), SILENT).verdict()).isEqualTo(Verdict.NEEDS_CONFIRMATION);
         assertThat(check(true, follower(END), SILENT).isLossless()).isFalse();
     }
