@@ -146,13 +146,22 @@ class AnsibleIT {
     /** Starts a session that ends at its first error, and returns its psql command. PgBouncer holds it during the switchover. */
     private static String startWriter(SystemdHosts hosts) throws IOException {
         String environment =
-                "env PGPASSWORD=" + hosts.succeed("db1", "cat /etc/quorate/secrets/application.password") + " ";
-        String client = environment + PSQL + "postgresql://app@localhost:6432/app ";
+                "PGPASSWORD=" + hosts.succeed("db1", "cat /etc/quorate/secrets/application.password") + " ";
+        String client = "env " + environment + PSQL + "postgresql://app@localhost:6432/app ";
         Files.writeString(hosts.shared("writer.sql"), "INSERT INTO written DEFAULT VALUES RETURNING id \\watch 0.1\n");
         hosts.succeed(
                 CONTROL_NODE,
-                "apt-get install --yes --no-install-recommends ./release/clusterctl_*.deb pgbouncer postgresql-client-17");
-        hosts.succeed(CONTROL_NODE, environment + "clusterctl --access pool.pem pgbouncer setup --user app");
+                "apt-get install --yes --no-install-recommends ./clusterctl_*.deb pgbouncer postgresql-client-17");
+        hosts.succeed(CONTROL_NODE, "export " + environment + """
+        ; printf '"app" "%s"\\n' "$PGPASSWORD" >/etc/pgbouncer/userlist.txt
+        install -o postgres -m 600 pool.pem /etc/pgbouncer
+        echo CLUSTERCTL_ACCESS=/etc/pgbouncer/pool.pem >/etc/default/quorate-pgbouncer
+        systemctl start quorate-pgbouncer
+        databases=/var/lib/quorate-pgbouncer/databases.ini
+        until test -s $databases; do sleep 1; done
+        printf '%s\\n' 'pool_mode = transaction' 'server_login_retry = 0.2' "%include $databases" >>/etc/pgbouncer/pgbouncer.ini
+        systemctl restart pgbouncer
+        """);
         hosts.succeed(
                 CONTROL_NODE,
                 client
