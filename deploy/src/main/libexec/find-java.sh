@@ -11,7 +11,7 @@ refuse() {
 # Reads the version from the file that every JDK carries; starting a JVM only to ask would cost more than most commands.
 read_java_version() {
     release=${java%/bin/java}/release
-    if [ ! -r "$release" ]; then
+    if [ ! -f "$release" ] || [ ! -r "$release" ]; then
         release=$(readlink -f "$java")
         release=${release%/*/*}/release
     fi
