@@ -11,7 +11,7 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 
 /** Arranges the output of {@code --help}: commands are grouped by purpose, and examples precede the exit codes. */
 final class HelpLayout {
-    private static final int NAME_COLUMN_WIDTH = 18;
+    private static final int NAME_COLUMN_WIDTH = 19;
     private static final int INDENT = 2;
 
     private HelpLayout() {}
