@@ -1,6 +1,6 @@
 package io.quorate.client.invocation;
 
-import io.quorate.common.Instance;
+import io.quorate.common.host.Instance;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

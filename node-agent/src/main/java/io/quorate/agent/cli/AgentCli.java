@@ -4,7 +4,7 @@ import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.StartChecks;
 import io.quorate.common.CommandGroup;
-import io.quorate.common.Instance;
+import io.quorate.common.host.Instance;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;

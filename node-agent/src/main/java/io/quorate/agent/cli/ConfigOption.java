@@ -5,7 +5,7 @@ import io.quorate.agent.config.ConfigException;
 import io.quorate.agent.config.ConfigFile;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.fencing.LeaseDirectoryLocator;
-import io.quorate.common.Instance;
+import io.quorate.common.host.Instance;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Map;

@@ -5,7 +5,7 @@ import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.ConfigException;
 import io.quorate.agent.config.ConfigFile;
 import io.quorate.agent.config.StartChecks;
-import io.quorate.common.Instance;
+import io.quorate.common.host.Instance;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

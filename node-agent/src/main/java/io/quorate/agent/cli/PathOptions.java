@@ -2,7 +2,7 @@ package io.quorate.agent.cli;
 
 import io.quorate.agent.config.Address;
 import io.quorate.agent.config.NodeFile;
-import io.quorate.common.Instance;
+import io.quorate.common.host.Instance;
 import io.quorate.consensus.model.Member;
 import java.net.Inet6Address;
 import java.net.InetAddress;

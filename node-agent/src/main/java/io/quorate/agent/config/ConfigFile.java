@@ -1,7 +1,7 @@
 package io.quorate.agent.config;
 
 import io.quorate.agent.config.SettingValues.RawValue;
-import io.quorate.common.Instance;
+import io.quorate.common.host.Instance;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;

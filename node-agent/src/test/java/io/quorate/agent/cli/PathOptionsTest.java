@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.agent.config.NodeFile;
-import io.quorate.common.Instance;
+import io.quorate.common.host.Instance;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.MemberKind;
 import io.quorate.consensus.model.NodeId;

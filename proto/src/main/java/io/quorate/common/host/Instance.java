@@ -1,4 +1,4 @@
-package io.quorate.common;
+package io.quorate.common.host;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
