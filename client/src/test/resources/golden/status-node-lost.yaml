@@ -2,6 +2,7 @@
 cluster: "demo"
 epoch: 3
 primary: "n1"
+healthy: false
 paused: false
 durability: "quorum"
 eager_failover: false
@@ -76,6 +77,7 @@ members:
 losses: []
 switchover: null
 release: null
+standby_cluster: null
 backups: null
 operations: null
 problems:

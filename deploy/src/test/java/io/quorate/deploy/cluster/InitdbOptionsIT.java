@@ -83,7 +83,7 @@ class InitdbOptionsIT {
             rewind(hosts, former);
 
             clusterctl(hosts, "backup setup --repository $HOME/backups --stanza " + STANZA);
-            clusterctl(hosts, "restart --pending --yes");
+            clusterctl(hosts, "restart --pending --let-writes-wait --yes");
             String primary = assertKept(hosts);
             clusterctl(hosts, "backup now");
             clusterctl(hosts, "reinit " + other(primary) + " --from backup --yes");

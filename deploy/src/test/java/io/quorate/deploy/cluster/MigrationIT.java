@@ -115,6 +115,11 @@ class MigrationIT {
             awaitHealthy(leader);
 
             run(leader, "clusterctl detach --yes");
+            hosts.awaitThat(
+                    "the agent has exited and released Patroni's HTTP port",
+                    Incident.STREAMS,
+                    () -> hosts.network().pids(leader).stream()
+                            .noneMatch(pid -> NodeProcesses.commandLine(pid).contains("java")));
             patroni.host(leader).startPatroni();
             awaitWrites(load, "detach and return to Patroni");
             awaitRows(load, List.of(leader));
