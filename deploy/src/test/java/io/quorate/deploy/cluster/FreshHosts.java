@@ -96,6 +96,14 @@ final class FreshHosts implements AutoCloseable {
         return Files.notExists(directory.resolve(host));
     }
 
+    void awaitAgentExit(String host) {
+        awaitThat(
+                "the agent of " + host + " exits",
+                COMMAND,
+                () -> network.pids(host).stream()
+                        .noneMatch(pid -> NodeProcesses.commandLine(pid).contains("bin/java")));
+    }
+
     boolean isStopped(String host) {
         return network.pids(host).isEmpty();
     }

@@ -115,11 +115,8 @@ class MigrationIT {
             awaitHealthy(leader);
 
             run(leader, "clusterctl detach --yes");
-            hosts.awaitThat(
-                    "the agent has exited and released Patroni's HTTP port",
-                    Incident.STREAMS,
-                    () -> hosts.network().pids(leader).stream()
-                            .noneMatch(pid -> NodeProcesses.commandLine(pid).contains("java")));
+            // Patroni needs the HTTP port.
+            hosts.awaitAgentExit(leader);
             patroni.host(leader).startPatroni();
             awaitWrites(load, "detach and return to Patroni");
             awaitRows(load, List.of(leader));

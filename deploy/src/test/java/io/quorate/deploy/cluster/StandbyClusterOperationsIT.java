@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -89,7 +90,12 @@ class StandbyClusterOperationsIT {
         standby.await(
                 "has lost its quorum",
                 status -> status.json().path("coordinator").isNull());
-        succeed(standby, "recover-quorum --lost n2,n4 --confirm east", HEALTHY);
+        CompletableFuture<Void> recovery =
+                CompletableFuture.runAsync(() -> succeed(standby, "recover-quorum --lost n2,n4 --confirm east"));
+        hosts.awaitAgentExit(standby.host("n1"));
+        hosts.startService(standby.host("n1"));
+        recovery.join();
+        succeed(standby, HEALTHY);
     }
 
     private void assertRefused(String command, String reason) {
