@@ -32,6 +32,9 @@ final class InitdbChecks {
                 .ifPresent(directory -> failures.add("postgres.wal_directory: invalid value \"" + directory
                         + "\": expected an existing directory that the agent's user can write to. Mount its volume and"
                         + " change its owner (chown), or specify another --wal-directory"));
+        wanted.walDirectory()
+                .flatMap(directory -> overlapWithOtherWal(directory, postgres.data()))
+                .ifPresent(failures::add);
         if (!wanted.arguments().equals(InitdbConfig.DEFAULT.arguments())) {
             postgres.binaries()
                     .flatMap(binaries -> refusal(binaries, wanted))
@@ -41,6 +44,20 @@ final class InitdbChecks {
                             + reason + ")"));
         }
         return failures;
+    }
+
+    /** Refuses a directory in another server's pg_wal, because pg_rewind deletes all unknown files there. */
+    private static Optional<String> overlapWithOtherWal(Path directory, Path data) {
+        Path own = Paths.withLinksFollowed(data.resolve("pg_wal"));
+        for (Path each = Paths.withLinksFollowed(directory); each != null; each = each.getParent()) {
+            if (!each.equals(own) && Files.isDirectory(each.resolve("archive_status"))) {
+                return Optional.of("postgres.wal_directory: invalid value \"" + directory
+                        + "\": expected a directory outside " + each
+                        + ", which is the pg_wal of another server. A rewind of that server would delete this node's"
+                        + " WAL. Specify another --wal-directory, or move the files away if they are no longer used");
+            }
+        }
+        return Optional.empty();
     }
 
     private static Optional<String> refusal(Path binaries, InitdbConfig wanted) {

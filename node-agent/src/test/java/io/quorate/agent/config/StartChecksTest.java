@@ -62,6 +62,27 @@ class StartChecksTest {
     }
 
     @Test
+    void the_wal_of_a_new_node_must_not_be_in_the_pg_wal_of_another_server() throws Exception {
+        Path wal = root.resolve("wal");
+        Path below = Files.createDirectories(wal.resolve("below"));
+        assertThat(walFailures(wal)).isEmpty();
+
+        Files.createDirectory(wal.resolve("archive_status"));
+        for (Path each : List.of(wal, below, Files.createSymbolicLink(root.resolve("link"), below))) {
+            assertThat(walFailures(each)).singleElement().asString().contains("pg_wal of another server");
+        }
+
+        Files.createSymbolicLink(data.resolve("pg_wal"), wal);
+        assertThat(walFailures(wal)).isEmpty();
+    }
+
+    private List<String> walFailures(Path wal) throws ConfigException {
+        String lines = "  wal_directory: " + wal + "\n  binaries: ";
+        AgentConfig config = text().replace("  binaries: ", lines).load();
+        return InitdbChecks.failures(config.postgres().orElseThrow(), machine);
+    }
+
+    @Test
     void root_is_refused() throws ConfigException {
         machine.processUid = 0;
         machine.owner = 0;
