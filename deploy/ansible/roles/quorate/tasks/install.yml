@@ -20,3 +20,6 @@
     name: "{{ ['quorate-agent=' ~ quorate_version, 'clusterctl=' ~ quorate_version] + ([] if quorate_witness | bool else quorate_data_packages) }}"
     install_recommends: false
     update_cache: true
+  # This task runs on all hosts at once, so needrestart could restart all agents at the same time.
+  environment:
+    NEEDRESTART_SUSPEND: "1"
