@@ -86,7 +86,7 @@ class InitdbOptionsIT {
             clusterctl(hosts, "restart --pending --let-writes-wait --yes");
             String primary = assertKept(hosts);
             clusterctl(hosts, "backup now");
-            clusterctl(hosts, "reinit " + other(primary) + " --from backup --yes");
+            clusterctl(hosts, "reinit " + other(primary) + " --from backup --last-copy --yes");
             assertKept(hosts);
 
             query(hosts, primary, "SELECT pg_create_restore_point('point'), pg_switch_wal()");
