@@ -1,6 +1,6 @@
 ---
 - name: List the members
-  ansible.builtin.command: clusterctl --output json member list
+  ansible.builtin.command: env HOME=/dev/null clusterctl --output json member list
   delegate_to: "{{ quorate_contact }}"
   register: quorate_member_list
   changed_when: false
@@ -15,7 +15,7 @@
 - name: Add the member, or get a new join token for it
   ansible.builtin.command:
     argv: >-
-      {{ ['clusterctl', '--output=json', 'member']
+      {{ ['env', 'HOME=/dev/null', 'clusterctl', '--output=json', 'member']
          + (['invite', quorate_self.name] if quorate_self.name in quorate_member_list.stdout | from_json | map(attribute='name')
             else ['add', quorate_self.name, '--host', quorate_address] + (['--witness'] if quorate_self.witness else []) + quorate_member_options) }}
   delegate_to: "{{ quorate_contact }}"

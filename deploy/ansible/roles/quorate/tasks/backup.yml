@@ -1,7 +1,7 @@
 ---
 - name: Configure the backups
   ansible.builtin.command:
-    argv: "{{ ['clusterctl', '--output=json', 'backup', 'setup', '--yes'] + quorate_backup_options }}"
+    argv: "{{ ['env', 'HOME=/dev/null', 'clusterctl', '--output=json', 'backup', 'setup', '--yes'] + quorate_backup_options }}"
   register: quorate_backup
   changed_when: quorate_backup.rc == 0 and (quorate_backup.stdout | from_json).changed
   failed_when: false
@@ -14,7 +14,7 @@
   when: quorate_backup.rc != 0
 
 - name: Read the parameters that are pending a restart
-  ansible.builtin.command: clusterctl --output json settings show
+  ansible.builtin.command: env HOME=/dev/null clusterctl --output json settings show
   register: quorate_settings
   changed_when: false
   no_log: true
@@ -24,7 +24,7 @@
     'archive_mode' in (quorate_settings.stdout | from_json).nodes | map(attribute='pending_restarts') | flatten | map(attribute='parameter')
   block:
     - name: Restart PostgreSQL
-      ansible.builtin.command: clusterctl restart --pending --let-writes-wait --yes
+      ansible.builtin.command: env HOME=/dev/null clusterctl restart --pending --let-writes-wait --yes
       changed_when: true
 
     - name: Wait for the restarted cluster
@@ -32,5 +32,5 @@
       changed_when: false
 
     - name: Verify the first backup
-      ansible.builtin.command: clusterctl backup verify
+      ansible.builtin.command: env HOME=/dev/null clusterctl backup verify
       changed_when: true

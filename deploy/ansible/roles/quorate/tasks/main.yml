@@ -1,5 +1,6 @@
 ---
 # The role does not use run_once, so that one play can manage several clusters.
+# It runs clusterctl without a home directory, because the client certificate there may belong to another cluster.
 - name: Manage the cluster, and stop at the first failure on any host
   any_errors_fatal: true
   block:

@@ -5,7 +5,7 @@
 
 # The running versions decide which agents restart, so an interrupted upgrade continues in the next run.
 - name: Read the versions of the running agents
-  ansible.builtin.command: clusterctl --output json version
+  ansible.builtin.command: env HOME=/dev/null clusterctl --output json version
   register: quorate_versions
   changed_when: false
 
@@ -25,7 +25,7 @@
         quiet: true
 
     - name: Find the primary and the coordinator
-      ansible.builtin.command: clusterctl --output json status
+      ansible.builtin.command: env HOME=/dev/null clusterctl --output json status
       register: quorate_roles
       changed_when: false
 
@@ -43,7 +43,7 @@
         label: "{{ quorate_target.name }}"
 
     - name: Check that every agent runs the new version
-      ansible.builtin.command: clusterctl --output json version
+      ansible.builtin.command: env HOME=/dev/null clusterctl --output json version
       register: quorate_upgraded
       changed_when: false
       failed_when: >-

@@ -1,6 +1,6 @@
 ---
 quorate_config_file: /etc/quorate/quorate-agent.yaml
-quorate_wait_command: clusterctl wait --for healthy --timeout {{ quorate_timeout | quote }}
+quorate_wait_command: env HOME=/dev/null clusterctl wait --for healthy --timeout {{ quorate_timeout | quote }}
 # From this version on, the primary extends its lease while its agent restarts, so an upgrade needs no switchover.
 quorate_first_version_with_lease_extension: 0.2.1453
 
