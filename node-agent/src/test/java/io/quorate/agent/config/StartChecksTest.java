@@ -76,6 +76,22 @@ class StartChecksTest {
         assertThat(walFailures(wal)).isEmpty();
     }
 
+    @Test
+    void the_raft_log_must_not_be_in_a_wal_directory_that_a_rewind_empties() throws IOException {
+        Path wal = Files.createDirectory(root.resolve("wal"));
+        List<DirectoryRules.Named> directories = List.of(
+                new DirectoryRules.Named(Schema.POSTGRES_DATA, data),
+                new DirectoryRules.Named(Schema.POSTGRES_WAL_DIRECTORY, wal),
+                new DirectoryRules.Named(Schema.RAFT_DIRECTORY, wal.resolve("raft")));
+        assertThat(DirectoryRules.overlaps(directories, Paths::withLinksFollowed))
+                .isEmpty();
+
+        Files.createSymbolicLink(data.resolve("pg_wal"), wal);
+        assertThat(DirectoryRules.overlaps(directories, Paths::withLinksFollowed))
+                .extracting(DirectoryRules.Overlap::setting)
+                .isEqualTo(List.of(Schema.RAFT_DIRECTORY));
+    }
+
     private List<String> walFailures(Path wal) throws ConfigException {
         String lines = "  wal_directory: " + wal + "\n  binaries: ";
         AgentConfig config = text().replace("  binaries: ", lines).load();
