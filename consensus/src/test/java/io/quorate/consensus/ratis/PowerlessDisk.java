@@ -68,6 +68,10 @@ final class PowerlessDisk implements AutoCloseable {
     /** Remounts the disk, as after a reboot. All files must be closed already, or be closed soon. */
     void restorePower() {
         unmount();
+        // A mount namespace that was created meanwhile keeps the failed file system, which mount would reuse for the
+        // same file.
+        require("cp", image.toString(), image + ".copy");
+        require("mv", image + ".copy", image.toString());
         mount();
     }
 
