@@ -94,6 +94,9 @@ class InitdbOptionsIT {
             clusterctl(hosts, "restore --to name:point --yes");
             assertKept(hosts);
 
+            // The installed pgBackRest may be too old for the new version.
+            clusterctl(hosts, "backup setup --off --yes");
+            clusterctl(hosts, "settings set archive_command=/bin/true");
             clusterctl(hosts, "upgrade-server --to 18 --link --keep-standbys --yes");
             assertThat(query(hosts, assertKept(hosts), "SHOW server_version")).startsWith("18");
         }
