@@ -8,11 +8,13 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.SlotReport;
 import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Source;
 import io.quorate.consensus.model.WalPosition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Decides whether the cluster may begin to follow the surveyed hosts. This class has no side effects. */
 public record DemotionCheck(SourceSurvey survey, Source source, boolean acceptsSlotLoss) {
@@ -79,16 +81,22 @@ public record DemotionCheck(SourceSurvey survey, Source source, boolean acceptsS
                                 + Wording.list(logicalSlots()));
     }
 
+    /** Returns the primary's logical slots, or the copies on all nodes if no primary has checked its slots in this epoch. */
     private List<String> logicalSlots() {
-        return survey
-                .view()
-                .primary()
-                .flatMap(survey.view()::fresh)
-                .flatMap(status -> status.remarks().slots())
-                .stream()
+        ClusterView view = survey.view();
+        return view.primary()
+                .flatMap(this::slotsOf)
+                .filter(report -> report.epoch().equals(view.state().lastEpoch()))
+                .map(Stream::of)
+                .orElseGet(() -> view.state().members().keySet().stream().flatMap(node -> slotsOf(node).stream()))
                 .flatMap(report -> report.slots().stream())
                 .filter(slot -> !slot.plugin().isEmpty() && slot.status() != SlotReport.Status.LOST)
                 .map(SlotReport.Slot::name)
+                .distinct()
                 .toList();
+    }
+
+    private Optional<SlotReport> slotsOf(NodeId node) {
+        return survey.view().fresh(node).flatMap(status -> status.remarks().slots());
     }
 }

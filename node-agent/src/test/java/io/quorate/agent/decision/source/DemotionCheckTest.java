@@ -73,6 +73,20 @@ class DemotionCheckTest {
                 .isEqualTo(Verdict.ACCEPTED);
     }
 
+    @Test
+    void a_copy_on_a_standby_counts_until_the_primary_has_reported_its_slots() {
+        SlotReport copies = new SlotReport(
+                TestCluster.EPOCH,
+                List.of(new SlotReport.Slot("changes", "app", "pgoutput", SlotReport.Status.PROTECTED, "")));
+        cluster.reports(StatusBuilder.standby("node-b", "node-a").remarks(Remarks.NONE.withSlots(Optional.of(copies))));
+        cluster.reports(StatusBuilder.primary("node-a").remarks(Remarks.NONE.withSlots(Optional.of(SlotReport.NONE))));
+        assertThat(check(CAUGHT_UP).reason()).endsWith("--accept-slot-loss to drop changes");
+
+        SlotReport dropped = new SlotReport(TestCluster.EPOCH, List.of());
+        cluster.reports(StatusBuilder.primary("node-a").remarks(Remarks.NONE.withSlots(Optional.of(dropped))));
+        assertThat(check(CAUGHT_UP).verdict()).isEqualTo(Verdict.ACCEPTED);
+    }
+
     private RoleChange check(SourceHost... hosts) {
         return new DemotionCheck(new SourceSurvey(cluster.view(), List.of(hosts)), ClusterStates.SOURCE, false).run();
     }
