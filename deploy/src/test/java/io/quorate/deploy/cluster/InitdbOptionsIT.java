@@ -30,7 +30,7 @@ class InitdbOptionsIT {
 
     @Test
     void wrong_values_are_refused_before_anything_is_written() throws IOException {
-        assumeTrue(NodeNetwork.obstacle().isEmpty());
+        assumeTrue(NodeNetwork.obstacle().isEmpty(), "network namespaces are not available");
         try (FreshHosts hosts = new FreshHosts(List.of("n1", "n2", "n3"))) {
             Map.of(
                             "--locale xx_XX.UTF-8",
@@ -58,7 +58,7 @@ class InitdbOptionsIT {
 
     @Test
     void clones_rewinds_restores_and_upgrades_keep_the_options() throws IOException {
-        assumeTrue(NodeNetwork.obstacle().isEmpty());
+        assumeTrue(NodeNetwork.obstacle().isEmpty(), "network namespaces are not available");
         Files.setPosixFilePermissions(programs, PosixFilePermissions.fromString("rwxr-xr-x"));
         UpgradeServerIT.link(LocalCluster.postgresPrograms(), programs.resolve("15/bin"));
         UpgradeServerIT.link(UpgradeServerIT.fetch("18"), programs.resolve("18/bin"));

@@ -36,7 +36,7 @@ class StandbyClusterIT {
 
     @BeforeAll
     static void needs_networks() {
-        assumeTrue(NodeNetwork.obstacle().isEmpty());
+        assumeTrue(NodeNetwork.obstacle().isEmpty(), "network namespaces are not available");
     }
 
     @AfterEach

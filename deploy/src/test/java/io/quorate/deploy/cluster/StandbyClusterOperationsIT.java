@@ -25,7 +25,7 @@ class StandbyClusterOperationsIT {
 
     @BeforeAll
     static void needs_networks() {
-        assumeTrue(NodeNetwork.obstacle().isEmpty());
+        assumeTrue(NodeNetwork.obstacle().isEmpty(), "network namespaces are not available");
     }
 
     @AfterEach

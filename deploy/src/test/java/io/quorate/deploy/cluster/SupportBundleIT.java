@@ -67,7 +67,7 @@ class SupportBundleIT {
 
     @Test
     void a_bundle_has_no_secrets_and_needs_an_operator_but_no_quorum() throws IOException {
-        assumeTrue(NodeNetwork.obstacle().isEmpty());
+        assumeTrue(NodeNetwork.obstacle().isEmpty(), "network namespaces are not available");
         try (FreshHosts hosts = new FreshHosts(List.of("n1", "n2"))) {
             List<String> secrets = plant(hosts);
             hosts.awaitThat(
