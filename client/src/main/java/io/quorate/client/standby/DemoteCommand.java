@@ -72,11 +72,11 @@ final class DemoteCommand implements Callable<Integer> {
     public Integer call() {
         boolean mustAsk = Confirmation.isNeeded(invocation, spec.commandLine(), steps);
         try (ClusterClient client = invocation.connect()) {
-            return demote(new RoleChangeRunner(invocation, client), mustAsk).number();
+            return demote(new RoleChangeRunner(invocation, client), mustAsk, "").number();
         }
     }
 
-    private ExitCode demote(RoleChangeRunner runner, boolean mustAsk) {
+    private ExitCode demote(RoleChangeRunner runner, boolean mustAsk, String confirmedPlan) {
         DemoteClusterRequest request = DemoteClusterRequest.newBuilder()
                 .setRequestedBy(Requester.name())
                 .setDryRun(mustAsk || steps.isDryRun())
@@ -84,6 +84,7 @@ final class DemoteCommand implements Callable<Integer> {
                 .setStanza(stanza)
                 .setRepository(repository)
                 .setAcceptSlotLoss(acceptsSlotLoss)
+                .setConfirmedPlan(confirmedPlan)
                 .build();
         return invocation.report(
                 runner.send(
@@ -115,7 +116,9 @@ final class DemoteCommand implements Callable<Integer> {
     private ExitCode prompt(RoleChangeRunner runner, StandbyClusterReply plan) {
         plan.getFindingsList().forEach(invocation::progress);
         invocation.progress(plan.getReason());
-        return Confirmation.isGiven(invocation, "Demote this cluster?") ? demote(runner, false) : ExitCode.REFUSED;
+        return Confirmation.isGiven(invocation, "Demote this cluster?")
+                ? demote(runner, false, plan.getReason())
+                : ExitCode.REFUSED;
     }
 
     /** Waits for a node that points at the source, because only such a node shows the demotion to it. */

@@ -128,6 +128,15 @@ class StandbyClusterCommandsTest {
         assertThat(changes).containsExactly("host=db1");
     }
 
+    @Test
+    void a_demotion_is_limited_to_the_plan_that_was_confirmed() {
+        report(Statuses.healthy());
+
+        clusterctl.atTerminal("y").run("standby-cluster", "demote", "--source", "host=db1");
+
+        assertThat(changes).singleElement().asString().endsWith("the plan");
+    }
+
     private void assertCritical(ClusterStatus.Builder status, ProblemCode code) {
         report(status.addProblems(ProblemList.problem("", code, code.summary())));
         assertThat(run("status").status()).isEqualTo(5);
@@ -160,14 +169,17 @@ class StandbyClusterCommandsTest {
         @Override
         public void demote(DemoteClusterRequest request, StreamObserver<StandbyClusterReply> reply) {
             if (!request.getDryRun()) {
-                changes.add(request.getSource());
+                changes.add(request.getSource() + request.getConfirmedPlan());
                 report(Statuses.following());
             }
             answer(reply, Verdict.VERDICT_ACCEPTED);
         }
 
         private static void answer(StreamObserver<StandbyClusterReply> reply, Verdict verdict) {
-            reply.onNext(StandbyClusterReply.newBuilder().setVerdict(verdict).build());
+            reply.onNext(StandbyClusterReply.newBuilder()
+                    .setVerdict(verdict)
+                    .setReason("the plan")
+                    .build());
             reply.onCompleted();
         }
     }

@@ -112,7 +112,9 @@ public final class StandbyClusterService extends StandbyClusterServiceGrpc.Stand
     public void demote(DemoteClusterRequest request, StreamObserver<StandbyClusterReply> reply) {
         serve(reply, "demoted the cluster", request.getRequestedBy(), request.getDryRun(), (server, state) -> {
             Source source = sourceOf(request, server.secrets().replicationPassword());
-            return new DemotionCheck(survey(server, state, source), source, request.getAcceptSlotLoss()).run();
+            return new DemotionCheck(survey(server, state, source), source, request.getAcceptSlotLoss())
+                    .run()
+                    .limitedTo(request.getConfirmedPlan());
         });
     }
 

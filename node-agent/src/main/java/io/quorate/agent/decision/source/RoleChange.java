@@ -34,4 +34,14 @@ public record RoleChange(
     public static RoleChange accepted(SourceCommand command, String reason, List<String> findings) {
         return new RoleChange(Verdict.ACCEPTED, reason, findings, Optional.empty(), false, Optional.of(command));
     }
+
+    /** Refuses an accepted change if the operator has confirmed a different one. An empty plan allows any change. */
+    public RoleChange limitedTo(String confirmedPlan) {
+        return verdict != Verdict.ACCEPTED || confirmedPlan.isEmpty() || confirmedPlan.equals(reason)
+                ? this
+                : of(
+                        Verdict.REFUSED,
+                        "the plan has changed since it was shown. If you run the command again, " + reason,
+                        findings);
+    }
 }

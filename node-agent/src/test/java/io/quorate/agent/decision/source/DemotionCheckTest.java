@@ -61,6 +61,17 @@ class DemotionCheckTest {
     }
 
     @Test
+    void the_confirmation_of_a_planned_demotion_does_not_allow_discarding_commits() {
+        String plan = check(CAUGHT_UP).reason();
+        RoleChange lossy = check(primary("s1", at(106, 9000)));
+
+        assertThat(check(CAUGHT_UP).limitedTo(plan).command()).isPresent();
+        assertThat(lossy.limitedTo(plan).command()).isEmpty();
+        assertThat(lossy.limitedTo(plan).reason()).contains("has changed", "discarded");
+        assertThat(lossy.limitedTo("")).isEqualTo(lossy);
+    }
+
+    @Test
     void the_loss_of_a_logical_slot_must_be_accepted() {
         SlotReport slots = new SlotReport(
                 TestCluster.EPOCH,
