@@ -39,11 +39,11 @@ class SignedPackagesIT {
             >root/etc/yum.repos.d/quorate.repo
         """;
 
-    /** Moves PostgreSQL's programs to PGDG's directories, and registers the other programs with rpm. */
+    /** Moves PostgreSQL's programs and libraries to PGDG's directories, and registers the other programs with rpm. */
     private static final String IMITATE_RHEL = """
         for version in $(ls /usr/lib/postgresql); do
             mkdir "/usr/pgsql-$version"
-            mv "/usr/lib/postgresql/$version/bin" "/usr/pgsql-$version"
+            mv "/usr/lib/postgresql/$version"/* "/usr/pgsql-$version"
         done
         rm -f /usr/bin/dpkg* /usr/sbin/adduser
         ln -sf bash /usr/bin/sh
