@@ -54,9 +54,11 @@ final class ReleasedPrograms {
                 "QUORATE_LOCAL_STYLE", "elsewhere",
                 "HOME", System.getProperty("user.home", ""),
                 "JAVA_HOME", requireNonNull(System.getProperty("java.home")));
+        // The tests are left out, because -DskipTests would compile them and -Dmaven.test.skip breaks these builds.
         // Maven may have to download libraries that only the earlier version uses.
-        String build = "git -c safe.directory='*' -C '" + checkout + "' archive " + commit + " | tar x && mvn -q"
-                + " --threads 2 -DskipTests " + options
+        String build = "git -c safe.directory='*' -C '" + checkout + "' archive " + commit
+                + " | tar x --exclude='*/src/test' && mvn -q"
+                + " --threads 2 -DskipTests -Denforcer.skip " + options
                 + " -pl deploy -am package && mv deploy/target/quorate-*.tar.gz "
                 + ARCHIVE;
         ProgramRun run = ProgramRun.of(
