@@ -25,12 +25,16 @@ import java.util.Optional;
 final class FailoverSlots {
     private static final Duration ALTER = Duration.ofSeconds(5);
 
+    /** The number of consecutive checks that must find an idle slot in use again before it is converted. */
+    private static final int STEADY_CHECKS = 5;
+
     /** The worker requires the feedback, which delays vacuum. Both are therefore on only while there is such a slot. */
     private static final String SYNCHRONIZATION =
             ConfigText.setting("sync_replication_slots", "on") + ConfigText.setting(SettingsRules.FEEDBACK, "on");
 
     private final ServerContext context;
     private final Map<String, Optional<Lsn>> lastPositions = new HashMap<>();
+    private final Map<String, Integer> remainingChecks = new HashMap<>();
 
     FailoverSlots(ServerContext context) {
         this.context = context;
@@ -71,11 +75,16 @@ final class FailoverSlots {
 
     /**
      * Turns an existing slot into a failover slot, for which its consumer is disconnected once. This waits until the
-     * consumer runs, because only then can PostgreSQL replace the standbys' present copies with its own.
+     * consumer runs, because only then can PostgreSQL replace the standbys' present copies with its own. A consumer
+     * that runs briefly does not count, because the standbys would have no copy until its next run.
      */
     void convertIfInUse(ServerSession session, ReplicationSlot slot) throws SQLException {
         Optional<Lsn> before = lastPositions.put(slot.name(), slot.position());
         if (!slot.isActive() && (before == null || before.equals(slot.position()))) {
+            remainingChecks.put(slot.name(), STEADY_CHECKS);
+            return;
+        }
+        if (remainingChecks.merge(slot.name(), -1, Integer::sum) > 0) {
             return;
         }
         try (ServerSession replication = context.sessions().openReplication(Deadline.in(ALTER))) {

@@ -142,6 +142,21 @@ class FailoverSlotsIT {
         assertThat(b.query(CHANGES)).anyMatch(change -> change.endsWith(":2"));
     }
 
+    @Test
+    void a_standby_keeps_its_copy_when_a_consumer_runs_only_now_and_then() {
+        copyBesideEarlierAgent();
+        other = Optional.of(SlotReport.NONE);
+
+        for (int batch = 0; batch < 5; batch++) {
+            reconcile(a, Optional.empty());
+            consume(a);
+            reconcile(a, Optional.empty());
+            reconcile(b, Optional.of(a));
+            assertThat(b.server().remarks().slots().orElseThrow().names(Status.PROTECTED))
+                    .containsExactly("changes");
+        }
+    }
+
     /** The primary may already have seen that the copy is usable, and would then stop without waiting for a new one. */
     @Test
     void the_target_of_a_switchover_keeps_its_copy_of_a_slot_that_has_just_become_a_failover_slot() {
