@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.contentOf;
 import static org.assertj.core.api.Assertions.fail;
 
+import io.quorate.agent.decision.operator.TestCluster;
 import io.quorate.agent.detach.DataDetach;
 import io.quorate.agent.fencing.Guard;
 import io.quorate.agent.observation.ServerProcess;
@@ -14,9 +15,11 @@ import io.quorate.agent.postgres.config.HbaText;
 import io.quorate.agent.postgres.datadir.SettingsCopy;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
+import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.PostgresSettings;
 import io.quorate.consensus.model.SettingsVersion;
+import io.quorate.consensus.model.StandbyCluster;
 import io.quorate.consensus.model.SyncSet;
 import io.quorate.consensus.model.Timeline;
 import java.io.IOException;
@@ -25,6 +28,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
@@ -163,6 +167,38 @@ class AdoptionIT {
 
         assertThat(a.query("SHOW max_replication_slots")).isEqualTo(List.of("14"));
         assertThat(a.query("SHOW temp_buffers")).isEqualTo(List.of("9MB"));
+    }
+
+    @Test
+    void a_server_that_is_migrated_in_place_gets_its_alter_system_settings_back_when_it_is_detached() {
+        bench("ALTER SYSTEM SET archive_command = 'true %p'");
+        bench("ALTER SYSTEM SET work_mem = '20MB'");
+        stopByHand();
+        StandbyCluster promoted = new StandbyCluster(
+                StandbyCluster.Phase.PROMOTED,
+                ClusterStates.SOURCE,
+                TestCluster.EPOCH,
+                Optional.empty(),
+                Optional.empty());
+        a.server()
+                .context()
+                .cluster()
+                .set(TestCluster.healthy()
+                        .state()
+                        .change()
+                        .standby(Optional.of(promoted))
+                        .build());
+        PostgresSettings clusterWide = new PostgresSettings(Map.of("work_mem", "20MB"), List.of(), List.of());
+        a.nodeSettings().recorded(new SettingsVersion(1, clusterWide, "ops", 1));
+        a.done(a.server().startFenced(LIMIT));
+        assertThat(a.dataFile("postgresql.auto.conf")).content().doesNotContain("archive_command", "work_mem");
+        a.done(a.server().stopFast(LIMIT));
+
+        a.done(detacher(a).detach(LIMIT));
+
+        assertThat(a.dataFile("postgresql.auto.conf"))
+                .content()
+                .contains("archive_command = 'true %p'", "work_mem = '20MB'");
     }
 
     /** If the first start failed, nothing else would show a later bootstrap which connections the server accepted. */

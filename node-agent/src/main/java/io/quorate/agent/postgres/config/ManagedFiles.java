@@ -57,6 +57,7 @@ public final class ManagedFiles {
         context.userFiles().createIfMissing(context.cluster().standby().isPresent() ? ARCHIVING : Set.of());
         context.userFiles().requireReadable();
         if (Files.notExists(context.files().config())) {
+            saveMigratedConfiguration(context.files().data());
             prepareFirstStart();
             if (context.cluster().standby().isPresent()) {
                 cleanAutoConfig(context.files().data());
@@ -179,10 +180,8 @@ public final class ManagedFiles {
     public void cleanAutoConfig(Path data) throws IOException {
         ForeignSettings foreign = new ForeignSettings(context);
         rewriteAutoConfig(data, AutoConfig::clean).forEach(foreign::reportReset);
-        // Only an adopted directory has run a server before this node's first start.
-        boolean isAdopted = Files.notExists(context.files().config()) && Files.exists(data.resolve("postmaster.opts"));
-        if (context.cluster().isFollowing()
-                || (isAdopted && context.cluster().standby().isPresent())) {
+
+        if (context.cluster().isFollowing() || isMigratedInPlace(data)) {
             rewriteAutoConfig(data, text -> AutoConfig.without(text, setting -> ARCHIVING.contains(setting.name())))
                     .forEach(removed -> LOG.atWarn()
                             .log(
@@ -200,8 +199,28 @@ public final class ManagedFiles {
         return rewriteAutoConfig(context.files().data(), text -> AutoConfig.without(text, isUnwanted));
     }
 
+    /** Only an adopted directory has run a server before this node's first start. */
+    private boolean isMigratedInPlace(Path data) {
+        return context.cluster().standby().isPresent()
+                && Files.notExists(context.files().config())
+                && Files.exists(data.resolve("postmaster.opts"));
+    }
+
+    /** Saves the configuration of a former source host before its first change, so that a detach can restore it. */
+    private void saveMigratedConfiguration(Path data) throws IOException {
+        OriginalConfiguration original = new OriginalConfiguration(context);
+        synchronized (context.live()) {
+            if (data.equals(context.files().data())
+                    && isMigratedInPlace(data)
+                    && original.autoConfig().isEmpty()) {
+                original.save();
+            }
+        }
+    }
+
     /** Rewrites postgresql.auto.conf in the given data directory, and returns the removed settings. */
     private List<ForeignSetting> rewriteAutoConfig(Path data, Function<String, AutoConfig> change) throws IOException {
+        saveMigratedConfiguration(data);
         // An operation and a periodic check may run concurrently.
         synchronized (context.live()) {
             Path file = data.resolve(ServerFiles.AUTO_CONFIG);
