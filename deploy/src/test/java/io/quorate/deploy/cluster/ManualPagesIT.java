@@ -99,7 +99,10 @@ class ManualPagesIT {
             String target = operator.sql("SELECT clock_timestamp()");
             operator.sql("DROP TABLE orders");
 
-            operator.run(replace(new ManualPage("backup/restore.md").takeRest(), "2026-12-23 07:33:11+00", target));
+            ManualPage restore = new ManualPage("backup/restore.md");
+            // This command needs a restore that is still copying the backup.
+            assertThat(restore.take("Cancel a restore")).containsExactly("clusterctl restore --cancel");
+            operator.run(replace(restore.takeRest(), "2026-12-23 07:33:11+00", target));
 
             assertThat(operator.sql("SELECT id FROM orders")).isEqualTo("42");
         } finally {
