@@ -79,6 +79,8 @@ final class StatusWriter {
             Remarks serverRemarks) {
         ServerObservation server = view.server();
         NodeFacts facts = NodeFactsReader.read(view, SyncWork.NONE);
+        Optional<LeaseReport> lease = leaseReport(view);
+        Optional<Remark> notElectable = notElectable(view, releasedEpoch, lease);
         return new NodeStatus(
                 view.self(),
                 agentIncarnation,
@@ -99,7 +101,7 @@ final class StatusWriter {
                         || isBeingRebuilt(view)
                         || SpareStandbys.leavesForRestart(view),
                 isUnmanaged(view, facts),
-                notElectable(view, releasedEpoch),
+                notElectable,
                 releasedEpoch,
                 server.isReplayPaused(),
                 server.replayDelay(),
@@ -107,7 +109,7 @@ final class StatusWriter {
                 view.guard() != GuardView.DEAD,
                 !isWitness && facts.standing().mayWrite(),
                 leaseRemaining,
-                leaseReport(view),
+                lease,
                 operation(view),
                 agentVersion,
                 server.version(),
@@ -116,7 +118,7 @@ final class StatusWriter {
                 Optional.empty(),
                 LogFormats.FIRST,
                 true,
-                remarks(view, releasedEpoch, failure, serverRemarks));
+                remarks(view, notElectable, failure, serverRemarks));
     }
 
     /** Returns true from the request until the clone ends. The server still streams while the checks run. */
@@ -126,10 +128,10 @@ final class StatusWriter {
     }
 
     private Remarks remarks(
-            NodeView view, Optional<Epoch> releasedEpoch, Optional<Remark> failure, Remarks serverRemarks) {
+            NodeView view, Optional<Remark> notElectable, Optional<Remark> failure, Remarks serverRemarks) {
         return new Remarks(
                         cause(view, failure, serverRemarks),
-                        problems(view, releasedEpoch, serverRemarks.problems()),
+                        problems(view, notElectable, serverRemarks.problems()),
                         serverRemarks.notes(),
                         serverRemarks.isRestartPending(),
                         serverRemarks.backups())
@@ -255,7 +257,7 @@ final class StatusWriter {
                 : Optional.of(leaseReport.apply(view.state().settings()));
     }
 
-    private Optional<Remark> notElectable(NodeView view, Optional<Epoch> releasedEpoch) {
+    private Optional<Remark> notElectable(NodeView view, Optional<Epoch> releasedEpoch, Optional<LeaseReport> lease) {
         if (view.memory().isStopping()) {
             return Optional.of(ProblemCode.NODE_STOPPING.remark("the node is being stopped"));
         }
@@ -270,7 +272,7 @@ final class StatusWriter {
         Optional<Remark> adoption = adoptionObstacle(view).map(AdoptionObstacle::reason);
         // A running server is reported last, because clients conclude from it that nothing else is in the way.
         Optional<Remark> obstacle = adoption.filter(reason -> reason.code() != ProblemCode.ADOPTION_WAITING)
-                .or(() -> leaseReport(view).flatMap(LeaseReport::notElectable).map(ProblemCode.GUARD_NOT_READY::remark))
+                .or(() -> lease.flatMap(LeaseReport::notElectable).map(ProblemCode.GUARD_NOT_READY::remark))
                 .or(() -> adoption);
         if (obstacle.isPresent()) {
             return obstacle;
@@ -278,14 +280,14 @@ final class StatusWriter {
         return Eligibility.localObstacle(view.server(), view.state());
     }
 
-    private List<Remark> problems(NodeView view, Optional<Epoch> releasedEpoch, List<Remark> serverProblems) {
+    private List<Remark> problems(NodeView view, Optional<Remark> notElectable, List<Remark> serverProblems) {
         List<Remark> problems = new ArrayList<>(serverProblems);
         if (isRunningBeforeAdoption(view)) {
             // The adoption obstacle describes the same server, with advice that fits the state of the adoption.
             problems.removeIf(problem -> problem.code() == ProblemCode.DATA_UNMANAGED);
         }
         if (view.server().process() != ServerProcess.FOREIGN) {
-            notElectable(view, releasedEpoch).ifPresent(problems::add);
+            notElectable.ifPresent(problems::add);
         }
         if (view.server().process() == ServerProcess.UNRESPONSIVE && !isExpectedToBeSilent(view)) {
             problems.add(ProblemCode.POSTGRES_UNRESPONSIVE.remark("PostgreSQL is not responding"));

@@ -15,11 +15,13 @@ import java.util.stream.Stream;
 /** Holds the HTTP port and the role port, and reports their state for the node's status. Thread-safe. */
 public final class ClientPorts {
     private final AgentConfig config;
+    private final Optional<String> url;
     private volatile Optional<ClientPort> http = Optional.empty();
     private volatile Optional<ClientPort> role = Optional.empty();
 
     public ClientPorts(AgentConfig config) {
         this.config = config;
+        this.url = config.httpUrl();
     }
 
     void openHttp(Address address, HttpRouter router) {
@@ -45,7 +47,7 @@ public final class ClientPorts {
 
     /** Returns the URL of the HTTP port while it is open. Before that, another program may be answering there. */
     Optional<String> httpUrl() {
-        return http.filter(ClientPort::isOpen).flatMap(port -> config.httpUrl());
+        return http.filter(ClientPort::isOpen).flatMap(port -> url);
     }
 
     List<Remark> problems() {

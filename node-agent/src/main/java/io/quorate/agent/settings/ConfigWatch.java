@@ -7,6 +7,7 @@ import io.quorate.agent.config.ConfigSource;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.os.PeriodicTask;
 import io.quorate.agent.peer.FormatHold;
+import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
 import io.quorate.consensus.log.ClusterLog;
@@ -14,9 +15,13 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -30,6 +35,11 @@ public final class ConfigWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ConfigWatch.class);
     public static final Duration INTERVAL = Duration.ofSeconds(5);
 
+    /** An unchanged file can still become invalid, because it refers to other files. */
+    private static final Duration REVALIDATION = Duration.ofMinutes(1);
+
+    private static final int MAX_COMPARED_BYTES = 1 << 20;
+
     private final NodeId self;
     private final ConfigSource source;
     private final ClusterLog log;
@@ -38,6 +48,9 @@ public final class ConfigWatch implements AutoCloseable {
     private volatile List<Remark> notes;
 
     private LoadedConfig reloaded;
+    private Optional<Parsed> parsed = Optional.empty();
+
+    private record Parsed(String text, LoadedConfig config, Deadline expiry) {}
 
     ConfigWatch(ConfigSource source, ClusterLog log) {
         this.reloaded = source.atStart();
@@ -81,6 +94,7 @@ public final class ConfigWatch implements AutoCloseable {
                         .toList();
         apply.accept(next.config());
         reloaded = next;
+        parsed = Optional.empty();
         LOG.atInfo()
                 .addKeyValue("node", self)
                 .addKeyValue("changes", messages)
@@ -122,7 +136,7 @@ public final class ConfigWatch implements AutoCloseable {
                     .filter(ActiveSettings.Difference::isFormerMemberPossible)
                     .map(ActiveSettings.Difference::key)
                     .toList();
-            return active.differences(source.readAgain()).stream()
+            return active.differences(readIfChanged()).stream()
                     .filter(difference -> !difference.isFormerMemberPossible() || !expected.contains(difference.key()))
                     .map(ActiveSettings.Difference::message)
                     .toList();
@@ -130,6 +144,21 @@ public final class ConfigWatch implements AutoCloseable {
             return List.of("the agent configuration file is not in effect, and the agent would not start with it: "
                     + String.join("; ", invalid.problems()));
         }
+    }
+
+    private LoadedConfig readIfChanged() throws ConfigException {
+        String text;
+        try (InputStream in = Files.newInputStream(source.file())) {
+            text = new String(in.readNBytes(MAX_COMPARED_BYTES), StandardCharsets.ISO_8859_1);
+        } catch (IOException unreadable) {
+            // The full read describes the problem.
+            return source.readAgain();
+        }
+        if (parsed.filter(last -> last.text().equals(text) && !last.expiry().hasPassed())
+                .isEmpty()) {
+            parsed = Optional.of(new Parsed(text, source.readAgain(), Deadline.in(REVALIDATION)));
+        }
+        return parsed.orElseThrow().config();
     }
 
     private void logFailure(Exception failure) {

@@ -27,6 +27,10 @@ public record ConfigLine(String name, String value, int start, int end) {
 
     /** Parses a line. Returns empty for comments, blank lines, and lines that PostgreSQL also rejects. */
     public static Optional<ConfigLine> parse(String line) {
+        // Nearly all lines of a default postgresql.conf are comments, and the agent reads such files every few seconds.
+        if (line.isBlank() || line.stripLeading().startsWith("#")) {
+            return Optional.empty();
+        }
         Matcher beginning = BEGINNING.matcher(line);
         if (!beginning.lookingAt()) {
             return Optional.empty();
