@@ -92,8 +92,11 @@ class AccessIT {
             assertThat(access(cluster, "rotate-ca", "--prepare")).contains("all nodes trust the new");
             Path both = Files.copy(authority, cluster.node("n1").resolve("both.pem"));
             Path later = cluster.issueCertificate("n2", "bob");
-            cluster.restartAgent(
-                    cluster.dataNamesExcept(before.primary().orElseThrow()).get(0));
+            String standby =
+                    cluster.dataNamesExcept(before.primary().orElseThrow()).get(0);
+            AgentLog log = AgentLog.of(cluster.node(standby));
+            cluster.restartAgent(standby);
+            cluster.awaitThat("the new agent runs", TIMEOUT, log::isRunning);
             cluster.awaitHealthy(TIMEOUT);
             assertThat(status(cluster, earlier).exitCode()).isZero();
             assertThat(status(cluster, later).exitCode()).isZero();
