@@ -41,6 +41,9 @@ public final class ActiveSettings {
     static final Set<String> FIXED_AT_FIRST_START =
             Set.of(Schema.CLUSTER.path(), Schema.NODE.path(), Schema.KIND.path());
 
+    private static final Set<String> FOR_INITDB = Set.of(
+            Schema.POSTGRES_WAL_SEGMENT_SIZE.path(), Schema.POSTGRES_LOCALE.path(), Schema.POSTGRES_ENCODING.path());
+
     private static final String FILE = "active-settings";
     private static final String NOT_SET = "not set";
     private static final Pattern PEER_PATH = Pattern.compile(Schema.PEERS + "\\[[0-9]+]\\.(.+)");
@@ -202,9 +205,7 @@ public final class ActiveSettings {
      * property that the file omits, a derived default, or a variable that only the service's environment has.
      */
     private static Optional<String> reason(String key, Origin origin, boolean isSpecified) {
-        String afterEdit = FIXED_AT_FIRST_START.contains(key)
-                ? "the setting cannot be changed after the node's first start"
-                : "the change takes effect at the next " + (isReloadable(key) ? "reload" : "start") + " of the agent";
+
         String reason = switch (origin) {
             case CREATION -> "change it with 'clusterctl policy set'";
             case CHANGED_POLICY -> "change it with 'clusterctl policy set', or remove it from the configuration";
@@ -212,11 +213,23 @@ public final class ActiveSettings {
             case MOVED_PEER_ADDRESS -> "the member was moved with 'clusterctl member move'";
             case MEMBER_PROPERTY -> "change it with 'clusterctl member set " + peerOf(key) + "'";
             case ENVIRONMENT -> "an environment variable of the agent overrides the file";
-            case FILE, DEFAULT -> afterEdit;
+            case FILE, DEFAULT -> effectOfEdit(key);
         };
         return isSpecified || origin == Origin.CREATION || origin == Origin.FILE
                 ? Optional.of(reason)
                 : Optional.empty();
+    }
+
+    private static String effectOfEdit(String key) {
+        if (FOR_INITDB.contains(key)) {
+            return "the setting has no effect on existing data";
+        }
+        if (key.startsWith("source.")) {
+            return "the file sets the source of a new cluster only; see 'clusterctl standby-cluster demote --help'";
+        }
+        return FIXED_AT_FIRST_START.contains(key)
+                ? "the setting cannot be changed after the node's first start"
+                : "the change takes effect at the next " + (isReloadable(key) ? "reload" : "start") + " of the agent";
     }
 
     private static String location(EffectiveValue value) {

@@ -71,7 +71,10 @@ record Format<T>(Class<T> type, String unit, String expected, Function<String, T
             "absolute path, or journal",
             "journal or the absolute path of a file, such as /var/log/postgresql/postgresql-demo.log",
             text -> text.equals(ServerLogConfig.JOURNAL) ? text : path(text).toString());
-    static final Format<Boolean> SWITCH = choice("true or false", Boolean.class, Map.of("true", true, "false", false));
+    static final Format<Boolean> SWITCH = choice(
+            "true or false",
+            Boolean.class,
+            Map.of("true", true, "True", true, "TRUE", true, "false", false, "False", false, "FALSE", false));
     static final Format<MemberKind> KIND =
             choice("data or witness", MemberKind.class, Map.of("data", MemberKind.DATA, "witness", MemberKind.WITNESS));
     static final Format<Durability> DURABILITY = choice(

@@ -86,6 +86,19 @@ class ConfigWatchTest {
     }
 
     @Test
+    void a_restart_is_not_advised_for_the_source_or_the_options_of_initdb() throws Exception {
+        write("", PEERS);
+        try (ConfigWatch watch = start(Map.of())) {
+            write("source: {hosts: 'db1:5432', require_tls: True}\n", PEERS);
+            assertThat(notes(watch)).hasSize(2).allMatch(note -> note.contains("standby-cluster demote"));
+
+            write("", PEERS);
+            Files.writeString(file(), Files.readString(file()).replace("{data:", "{wal_segment_size: 64MB, data:"));
+            assertThat(notes(watch)).singleElement().asString().endsWith("has no effect on existing data");
+        }
+    }
+
+    @Test
     void edits_are_reported_until_the_agent_is_reloaded_or_restarted() throws Exception {
         write("listen: {role: '127.0.0.1:9'}\n", PEERS);
         try (ConfigWatch watch = start(Map.of())) {
