@@ -25,8 +25,8 @@ import java.util.Optional;
 final class FailoverSlots {
     private static final Duration ALTER = Duration.ofSeconds(5);
 
-    /** The number of consecutive checks that must find an idle slot in use again before it is converted. */
-    private static final int STEADY_CHECKS = 5;
+    /** How long every check must find a slot in use before the standbys' copies of it are given up. */
+    private static final Duration STEADY_USE = Duration.ofSeconds(15);
 
     /** The worker requires the feedback, which delays vacuum. Both are therefore on only while there is such a slot. */
     private static final String SYNCHRONIZATION =
@@ -34,7 +34,7 @@ final class FailoverSlots {
 
     private final ServerContext context;
     private final Map<String, Optional<Lsn>> lastPositions = new HashMap<>();
-    private final Map<String, Integer> remainingChecks = new HashMap<>();
+    private final Map<String, Deadline> conversions = new HashMap<>();
 
     FailoverSlots(ServerContext context) {
         this.context = context;
@@ -77,14 +77,18 @@ final class FailoverSlots {
      * Turns an existing slot into a failover slot, for which its consumer is disconnected once. This waits until the
      * consumer runs, because only then can PostgreSQL replace the standbys' present copies with its own. A consumer
      * that runs briefly does not count, because the standbys would have no copy until its next run.
+     *
+     * @param isNew true if the slot has just become permanent, so that no standby has a copy to lose
      */
-    void convertIfInUse(ServerSession session, ReplicationSlot slot) throws SQLException {
+    void convertIfInUse(ServerSession session, ReplicationSlot slot, boolean isNew) throws SQLException {
         Optional<Lsn> before = lastPositions.put(slot.name(), slot.position());
         if (!slot.isActive() && (before == null || before.equals(slot.position()))) {
-            remainingChecks.put(slot.name(), STEADY_CHECKS);
+            conversions.remove(slot.name());
             return;
         }
-        if (remainingChecks.merge(slot.name(), -1, Integer::sum) > 0) {
+        if (!conversions
+                .computeIfAbsent(slot.name(), name -> Deadline.in(isNew ? Duration.ZERO : STEADY_USE))
+                .hasPassed()) {
             return;
         }
         try (ServerSession replication = context.sessions().openReplication(Deadline.in(ALTER))) {

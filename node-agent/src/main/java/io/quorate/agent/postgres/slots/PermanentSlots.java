@@ -98,6 +98,7 @@ final class PermanentSlots {
                 problems.add("slot " + slot.name() + " " + obstacle.get());
                 continue;
             }
+            boolean isNew = !context.slotMarks().slots().contains(slot.name());
             context.slotMarks().markValid(slot.name(), epoch);
             Slot healthy = new Slot(
                     slot.name(),
@@ -106,7 +107,7 @@ final class PermanentSlots {
                     Status.PROTECTED,
                     recreated.getOrDefault(slot.name(), ""));
             Optional<String> loss =
-                    slot.isLogical() ? checkLogical(session, slot, isNative, problems) : Optional.empty();
+                    slot.isLogical() ? checkLogical(session, slot, isNative, isNew, problems) : Optional.empty();
             slots.add(loss.map(what -> healthy.with(
                             Status.LOST, what + "; run 'clusterctl settings set --remove-slot " + slot.name() + "'"))
                     .orElse(healthy));
@@ -115,7 +116,8 @@ final class PermanentSlots {
     }
 
     private Optional<String> checkLogical(
-            ServerSession session, PermanentSlot slot, boolean isNative, List<String> problems) throws SQLException {
+            ServerSession session, PermanentSlot slot, boolean isNative, boolean isNew, List<String> problems)
+            throws SQLException {
         ReplicationSlot here = ReplicationSlot.readAll(session).get(slot.name());
         if (here == null) {
             return SlotLoss.missing(slot.name());
@@ -123,7 +125,7 @@ final class PermanentSlots {
         Optional<String> loss = SlotLoss.of(context, session, here);
         if (loss.isEmpty() && isNative && !here.isFailover()) {
             try {
-                failover.convertIfInUse(session, here);
+                failover.convertIfInUse(session, here, isNew);
             } catch (SQLException e) {
                 problems.add("slot " + slot.name() + " could not be made a failover slot yet: " + e.getMessage());
             }

@@ -147,10 +147,12 @@ class FailoverSlotsIT {
         copyBesideEarlierAgent();
         other = Optional.of(SlotReport.NONE);
 
-        for (int batch = 0; batch < 5; batch++) {
+        for (int batch = 0; batch < 2; batch++) {
             reconcile(a, Optional.empty());
-            consume(a);
-            reconcile(a, Optional.empty());
+            for (int check = 0; check < 5; check++) {
+                consume(a);
+                reconcile(a, Optional.empty());
+            }
             reconcile(b, Optional.of(a));
             assertThat(b.server().remarks().slots().orElseThrow().names(Status.PROTECTED))
                     .containsExactly("changes");
