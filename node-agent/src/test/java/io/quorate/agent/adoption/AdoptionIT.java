@@ -12,6 +12,7 @@ import io.quorate.agent.os.BootId;
 import io.quorate.agent.os.ProcUptimeClock;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.config.HbaText;
+import io.quorate.agent.postgres.config.OriginalConfiguration;
 import io.quorate.agent.postgres.datadir.SettingsCopy;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
@@ -170,7 +171,8 @@ class AdoptionIT {
     }
 
     @Test
-    void a_server_that_is_migrated_in_place_gets_its_alter_system_settings_back_when_it_is_detached() {
+    void a_server_that_is_migrated_in_place_gets_its_alter_system_settings_back_when_it_is_detached()
+            throws IOException {
         bench("ALTER SYSTEM SET archive_command = 'true %p'");
         bench("ALTER SYSTEM SET work_mem = '20MB'");
         stopByHand();
@@ -193,6 +195,8 @@ class AdoptionIT {
         a.done(a.server().startFenced(LIMIT));
         assertThat(a.dataFile("postgresql.auto.conf")).content().doesNotContain("archive_command", "work_mem");
         a.done(a.server().stopFast(LIMIT));
+        // A rewind or a clone replaces this file with that of another host.
+        Files.writeString(a.dataFile(OriginalConfiguration.AUTO_CONFIG_COPY), "");
 
         a.done(detacher(a).detach(LIMIT));
 

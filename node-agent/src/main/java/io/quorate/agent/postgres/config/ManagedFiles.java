@@ -208,12 +208,9 @@ public final class ManagedFiles {
 
     /** Saves the configuration of a former source host before its first change, so that a detach can restore it. */
     private void saveMigratedConfiguration(Path data) throws IOException {
-        OriginalConfiguration original = new OriginalConfiguration(context);
         synchronized (context.live()) {
-            if (data.equals(context.files().data())
-                    && isMigratedInPlace(data)
-                    && original.autoConfig().isEmpty()) {
-                original.save();
+            if (data.equals(context.files().data()) && isMigratedInPlace(data)) {
+                new OriginalConfiguration(context).saveForHost();
             }
         }
     }

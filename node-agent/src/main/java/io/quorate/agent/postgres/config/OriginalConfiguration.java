@@ -26,6 +26,7 @@ public final class OriginalConfiguration {
     public static final String REQUESTER_PREFIX = "adoption of ";
 
     private static final String CONFIG_LOCATION = "original_config_file.txt";
+    private static final String HOST_COPY = "original_auto_config.txt";
     private static final String COMMAND_LINE = "original_command_line.txt";
 
     private final ServerContext context;
@@ -56,6 +57,19 @@ public final class OriginalConfiguration {
             context.writer()
                     .write(files.state().resolve(CONFIG_LOCATION), config.file().toString());
             context.writer().write(files.state().resolve(COMMAND_LINE), RawText.bytes(commandLine.get()));
+        }
+    }
+
+    /**
+     * Saves the configuration of a server that is migrated in place, once. Each host has its own, so a second copy is kept
+     * where no rewind or clone replaces it.
+     */
+    void saveForHost() throws IOException {
+        Path copy = files.state().resolve(HOST_COPY);
+        if (!DataDirectoryProbe.exists(copy)) {
+            save();
+            context.writer().makeDirectory(files.state());
+            context.writer().write(copy, RawText.bytes(autoConfig().orElseThrow()));
         }
     }
 
@@ -91,7 +105,8 @@ public final class OriginalConfiguration {
 
     /** Returns the raw text of postgresql.auto.conf before the adoption, or empty if no copy was saved. */
     public Optional<String> autoConfig() throws IOException {
-        return read(files.data().resolve(AUTO_CONFIG_COPY));
+        Optional<String> own = read(files.state().resolve(HOST_COPY));
+        return own.isPresent() ? own : read(files.data().resolve(AUTO_CONFIG_COPY));
     }
 
     /** Returns the configuration file that the server used on this host, or empty if that was not recorded here. */
