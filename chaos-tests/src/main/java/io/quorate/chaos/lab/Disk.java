@@ -33,11 +33,6 @@ public final class Disk implements AutoCloseable {
 
     static Disk create(Path image, Path mount, long megabytes) {
         Disk disk = new Disk(image, mount);
-        try {
-            Files.createDirectories(mount);
-        } catch (IOException e) {
-            throw new UncheckedIOException("could not create " + mount, e);
-        }
         Command.run("truncate", "-s", megabytes + "M", image.toString());
         // Reserve no blocks for root, because root fills the disk.
         Command.run("mkfs.ext4", "-q", "-F", "-m", "0", image.toString());
@@ -52,7 +47,7 @@ public final class Disk implements AutoCloseable {
 
     synchronized void mount() {
         if (!isMounted) {
-            Command.run("mount", "-o", "loop", image.toString(), mount.toString());
+            Command.run("mount", "-o", "loop,X-mount.mkdir", image.toString(), mount.toString());
             isMounted = true;
         }
     }
@@ -62,6 +57,8 @@ public final class Disk implements AutoCloseable {
         if (isMounted) {
             Command.run("umount", mount.toString());
             isMounted = false;
+            // A mount namespace that was created in the meantime keeps the disk until its mount point is removed.
+            Command.run("rmdir", mount.toString());
             awaitRelease();
         }
     }
