@@ -51,7 +51,7 @@ default_parts() {
     test_part "a round of the benchmark" deploy BenchmarkIT -Dbenchmark.rounds=1 -Dbenchmark.output="$project_root/target"
 }
 
-# Together with the quick tests, these parts run each test that is not slow once.
+# Together with the quick tests, these parts run each test that is not slow once. .ci/run names each of them.
 parts_for_every_change() {
     local rest=-Dexcluded.integration-tests=slow,quick
     QUORATE_LOCAL_STYLE=here goals='test-compile spotless:check' part "every change: style"
