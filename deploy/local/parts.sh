@@ -124,7 +124,7 @@ version_parts() {
         left_out=''
         if [[ ! ${only_names-} ]] && is_chosen "servers of PostgreSQL $version" && ! pgbackrest_knows "$version"; then
             say "$(pgbackrest version) does not support PostgreSQL $version: skipping the backup tests for that version"
-            left_out=',!*Backup*IT,!*Restore*IT,!*Repository*IT'
+            left_out=',!*Backup*IT,!*Restore*IT,!*Repository*IT,!InPlaceRebuildIT'
         fi
         test_part "servers of PostgreSQL $version" node-agent "io/quorate/agent/**/*IT$left_out" \
             -Dexcluded.integration-tests=slow -Dpostgres.version="$version"
