@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,6 +36,7 @@ final class FailoverSlots {
     private final ServerContext context;
     private final Map<String, Optional<Lsn>> lastPositions = new HashMap<>();
     private final Map<String, Deadline> conversions = new HashMap<>();
+    private Epoch observedEpoch = Epoch.NONE;
 
     FailoverSlots(ServerContext context) {
         this.context = context;
@@ -71,6 +73,14 @@ final class FailoverSlots {
     /** Reloads the configuration. On a standby, that also wakes the worker and sends the feedback at once. */
     static void reload(ServerSession session) throws SQLException {
         session.execute("SELECT pg_reload_conf()");
+    }
+
+    /** Forgets the use of slots in an earlier epoch, because this node has not watched them since. */
+    void observeEpoch(Epoch epoch) {
+        if (!epoch.equals(observedEpoch)) {
+            observedEpoch = epoch;
+            conversions.clear();
+        }
     }
 
     /**

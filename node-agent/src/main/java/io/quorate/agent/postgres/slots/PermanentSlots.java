@@ -91,6 +91,7 @@ final class PermanentSlots {
     List<Slot> reconcile(
             ServerSession session, List<PermanentSlot> wanted, Epoch epoch, boolean isNative, List<String> problems)
             throws IOException, SQLException {
+        failover.observeEpoch(epoch);
         List<Slot> slots = new ArrayList<>();
         for (PermanentSlot slot : wanted) {
             Optional<String> obstacle = provide(session, slot, epoch, isNative);
