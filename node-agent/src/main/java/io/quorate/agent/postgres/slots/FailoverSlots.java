@@ -27,7 +27,7 @@ final class FailoverSlots {
     private static final Duration ALTER = Duration.ofSeconds(5);
 
     /** How long every check must find a slot in use before the standbys' copies of it are given up. */
-    private static final Duration STEADY_USE = Duration.ofSeconds(15);
+    static final Duration STEADY_USE = Duration.ofSeconds(15);
 
     /** The worker requires the feedback, which delays vacuum. Both are therefore on only while there is such a slot. */
     private static final String SYNCHRONIZATION =

@@ -8,6 +8,7 @@ import io.quorate.agent.observation.SlotReport;
 import io.quorate.agent.observation.SlotReport.Status;
 import io.quorate.agent.os.StandInServer;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
+import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import io.quorate.agent.settings.NodeSettings;
@@ -157,6 +158,25 @@ class FailoverSlotsIT {
             assertThat(b.server().remarks().slots().orElseThrow().names(Status.PROTECTED))
                     .containsExactly("changes");
         }
+    }
+
+    @Test
+    void the_use_of_a_slot_in_an_earlier_epoch_does_not_count_as_steady_use() {
+        copyBesideEarlierAgent();
+        other = Optional.of(SlotReport.NONE);
+        reconcile(a, Optional.empty());
+        consume(a);
+        reconcile(a, Optional.empty());
+        Deadline steadyUse = Deadline.in(FailoverSlots.STEADY_USE);
+        a.done(a.server().stopFast(LIMIT));
+        a.done(a.server().startFenced(LIMIT));
+        servers.promote(a, 3);
+        servers.await(steadyUse::hasPassed, () -> "the first use is long enough ago");
+
+        consume(a);
+        assertThat(reconcile(a, Optional.empty())).isEmpty();
+
+        assertThat(a.query(IS_FAILOVER)).containsExactly("false");
     }
 
     /** The primary may already have seen that the copy is usable, and would then stop without waiting for a new one. */
