@@ -23,6 +23,7 @@ class SubscriberIT {
             subscriber.subscribe("");
             cluster.queryPrimary("SELECT pg_create_logical_replication_slot('forgotten', 'pgoutput')");
             cluster.queryPrimary(READ_FORGOTTEN);
+            String firstPort = cluster.queryPrimary("SHOW port");
             awaitProblem(cluster, "slot_unprotected", "orders_sub");
             awaitProblem(cluster, "slot_unprotected", "forgotten");
 
@@ -34,6 +35,10 @@ class SubscriberIT {
             assertForgottenIsLost(cluster);
 
             slots.switchOver(LogicalSlots.SWITCHOVERS);
+            // The first primary still has the unprotected slot, and the command chooses its targets freely.
+            if (cluster.queryPrimary("SHOW port").equals(firstPort)) {
+                slots.switchOver(1);
+            }
 
             Incident.in(cluster, new MeasurementTable()).awaitRows("rows after the switchovers", load);
             subscriber.assertEqualsPrimary(load);
