@@ -43,6 +43,9 @@ class StandbyClusterOperationsIT {
         succeed(source, setup, "restart --pending --in-place --yes", "backup now");
         standby.create("--source 'host=" + source.addresses() + " password=" + source.password("replication") + "'");
         succeed(standby, HEALTHY, "status", "history", "lease", "explain", "explain why-not n2");
+        assertThat(standby.succeed("-o json events"))
+                .contains("this standby cluster follows its source")
+                .doesNotContain("another node holds the lease");
 
         for (String command : List.of(
                 "switchover --yes",

@@ -16,9 +16,14 @@ import java.util.List;
 public final class NodeFactsText {
     private NodeFactsText() {}
 
-    public static List<String> facts(NodeFacts facts) {
+    /**
+     * Describes the facts behind a decision.
+     *
+     * @param isFollowing true in a standby cluster, where the rules treat the source like another node with the lease
+     */
+    public static List<String> facts(NodeFacts facts, boolean isFollowing) {
         List<String> descriptions = new ArrayList<>();
-        descriptions.add(lease(facts.standing()));
+        descriptions.add(lease(facts.standing(), isFollowing));
         descriptions.add(server(facts.server()));
         addIf(descriptions, facts.is(Fact.LOG_DEAD), Fact.LOG_DEAD.description());
         addIf(descriptions, facts.guard() == Guard.DEAD, "no guard is running");
@@ -49,14 +54,14 @@ public final class NodeFactsText {
         }
     }
 
-    private static String lease(Standing standing) {
+    private static String lease(Standing standing, boolean isFollowing) {
         return switch (standing) {
             case NOT_TOLD -> "the lease holder is not known yet";
             case NOT_TOLD_SAFE -> "the lease holder is not known yet, but the guard's lease deadline has not passed";
             case NOT_FOUNDED -> "the cluster has not been created yet";
             case NO_MEMBER -> "this node was removed from the cluster";
             case VACANT -> "no node holds the lease";
-            case OTHERS -> "another node holds the lease";
+            case OTHERS -> isFollowing ? "this standby cluster follows its source" : "another node holds the lease";
             case MINE_NEW -> "this node was granted the lease and has not renewed it yet";
             case MINE_SAFE -> "this node holds the lease, and the lease deadline has not passed";
             case MINE_PASSED -> "this node held the lease, but the lease deadline has passed";

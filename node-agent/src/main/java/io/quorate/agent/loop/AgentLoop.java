@@ -418,7 +418,7 @@ public final class AgentLoop implements AutoCloseable {
             if (decision.action() == NodeAction.END_AT_ONCE && observedGeneration != generation()) {
                 return;
             }
-            reporter.report(view.state().lastEpoch(), facts, decision);
+            reporter.report(view.state(), facts, decision);
             memory.decided(view, facts, decision.action());
             if (isClosed || isFenced || decision.action() == NodeAction.WAIT) {
                 return;

@@ -6,8 +6,10 @@ import io.quorate.agent.decision.NodeFacts;
 import io.quorate.agent.decision.NodeFactsText;
 import io.quorate.agent.events.Journal;
 import io.quorate.agent.events.Note;
+import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
+import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,20 +31,22 @@ final class DecisionReporter {
         this.journal = journal;
     }
 
-    void report(Epoch epoch, NodeFacts facts, NodeDecision decision) {
+    void report(ClusterState state, NodeFacts facts, NodeDecision decision) {
         boolean isRoutine = switch (decision.action()) {
             case WAIT, RENEW, KEEP_SLOTS, ASK_UPSTREAM -> true;
             default -> false;
         };
         String ruleId = isRoutine ? lastRule : decision.ruleId();
         if (!isRoutine && !ruleId.equals(lastRule)) {
+            Epoch epoch = state.lastEpoch();
             LOG.atInfo()
                     .addKeyValue("node", self)
                     .addKeyValue("epoch", epoch)
                     .addKeyValue("rule", decision.ruleId())
                     .addKeyValue("action", decision.action())
                     .log(decision.sentence());
-            note(Note.ofRule(epoch, decision.ruleId(), decision.sentence(), NodeFactsText.facts(facts)), decision);
+            List<String> reasons = NodeFactsText.facts(facts, state.isFollowing());
+            note(Note.ofRule(epoch, decision.ruleId(), decision.sentence(), reasons), decision);
         }
         lastRule = decision.action() == NodeAction.WAIT ? "" : ruleId;
     }
