@@ -63,22 +63,25 @@ class WaitCommandTest {
 
     @Test
     void does_not_match_a_primary_whose_last_report_is_older_than_the_command() {
-        ClusterStatus.Builder justFailed = Statuses.healthy();
-        justFailed.getMembersBuilder(0).setAgeMs(1900);
-
-        ClusterctlRunner.Result result = withStatuses(justFailed).run("wait", "--for", "primary", "--timeout", "1");
-
-        assertThat(result.status()).isEqualTo(ExitCode.NOT_REACHED.number());
+        assertWaitsForNewReport("primary", 0);
     }
 
     @Test
     void is_not_healthy_with_the_last_report_of_an_agent_that_is_being_restarted() {
-        ClusterStatus.Builder restarting = Statuses.healthy();
-        restarting.getMembersBuilder(1).setAgeMs(1900);
+        assertWaitsForNewReport("healthy", 1);
+    }
 
-        ClusterctlRunner.Result result = withStatuses(restarting).run("wait", "--for", "healthy", "--timeout", "1");
+    /** Only the status with the new report has epoch 4, so the result shows which status ended the wait. */
+    private void assertWaitsForNewReport(String state, int member) {
+        ClusterStatus.Builder outdated = Statuses.healthy();
+        outdated.getMembersBuilder(member).setAgeMs(60_000);
 
-        assertThat(result.status()).isEqualTo(ExitCode.NOT_REACHED.number());
+        ClusterctlRunner.Result result =
+                withStatuses(outdated, Statuses.healthy().setEpoch(4)).run("wait", "--for", state);
+
+        assertThat(result.out()).endsWith("n1 is primary, epoch 4\n");
+        assertThat(result.err()).isEmpty();
+        assertThat(result.status()).isEqualTo(ExitCode.OK.number());
     }
 
     @Test
