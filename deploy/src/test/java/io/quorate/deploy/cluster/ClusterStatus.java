@@ -64,14 +64,15 @@ record ClusterStatus(JsonNode json) {
     }
 
     /**
-     * Returns true if there is one primary, the given number of synchronous standbys stream from it, and no node is
-     * unreachable.
+     * Returns true if one primary accepts connections, the given number of synchronous standbys stream from it, and no
+     * node is unreachable.
      */
     boolean isHealthy(int standbys) {
         Optional<String> primary = primary();
         return isQuorum()
                 && primary.isPresent()
                 && !hasProblem("raft_log_behind", "")
+                && !hasProblem("writes_blocked", "does not accept connections")
                 && state(primary.get()).equals("running")
                 && members()
                                 .filter(member ->
