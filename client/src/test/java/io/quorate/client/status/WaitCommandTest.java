@@ -74,8 +74,8 @@ class WaitCommandTest {
     /** Only the status with the new report has epoch 4, so the result shows which status ended the wait. */
     private void assertWaitsForNewReport(String state, int member) {
         ClusterStatus.Builder outdated = Statuses.healthy();
-        // With a report that is 2 s old, the node would count as unreachable.
-        outdated.getMembersBuilder(member).setAgeMs(1900);
+        // With a report older than 10 s, the node would count as unreachable.
+        outdated.getMembersBuilder(member).setAgeMs(9000);
 
         ClusterctlRunner.Result result =
                 withStatuses(outdated, Statuses.healthy().setEpoch(4)).run("wait", "--for", state);
