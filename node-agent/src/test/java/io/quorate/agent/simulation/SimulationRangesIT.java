@@ -15,8 +15,8 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Executes many simulation runs over hours, and can be resumed. {@code -Dsimulation.record=FILE} records each completed
- * block of 1000 seeds, and the next invocation continues after the last block recorded for this commit.
+ * Executes many simulation runs over hours, and can be resumed. {@code -Dsimulation.record=FILE} records each block of
+ * up to 1000 seeds, and the next invocation continues after the last block recorded for this commit.
  * {@code -Dsimulation.minutes=M} sets the time limit, and {@code -Dsimulation.seed=S} sets the first seed of the first
  * invocation. With {@code -Dsimulation.eager=true} the clusters use eager failover, and {@code -Dsimulation.restarts=true}
  * adds restarts of the primary; record each combination in a separate file.
@@ -35,7 +35,7 @@ class SimulationRangesIT {
         long end = System.nanoTime() + TIME.toNanos();
         List<String> violations = new ArrayList<>();
         for (long first = next(); System.nanoTime() < end; first += CHUNK) {
-            run(first, violations);
+            run(first, end, violations);
         }
         if (!violations.isEmpty()) {
             throw new AssertionError(String.join("\n\n", violations));
@@ -63,10 +63,11 @@ class SimulationRangesIT {
         return next;
     }
 
-    private void run(long first, List<String> violations) throws IOException {
+    private void run(long first, long end, List<String> violations) throws IOException {
         long begun = System.nanoTime();
         List<Long> failedSeeds = new ArrayList<>();
-        for (long seed = first; seed < first + CHUNK; seed++) {
+        long seed = first;
+        for (; seed < first + CHUNK && System.nanoTime() < end; seed++) {
             try {
                 new SimulationRuns(parts()).run(seed, 1);
             } catch (AssertionError violation) {
@@ -76,7 +77,7 @@ class SimulationRangesIT {
             }
         }
         double seconds = (System.nanoTime() - begun) / 1e9;
-        List<Object> fields = List.of(commit, first, CHUNK, seconds, failedSeeds);
+        List<Object> fields = List.of(commit, first, seed - first, seconds, failedSeeds);
         String line = String.format(Locale.ROOT, "%s\t%d\t%d\t%.1f\t%s%n", fields.toArray());
         Files.writeString(RECORD, line, CREATE, APPEND);
     }
