@@ -261,12 +261,16 @@ class CutIT {
     }
 
     private void assertFailover(ClusterStatus after) {
-        assertThat(after.epoch()).isEqualTo(before.epoch() + 1);
+        assertThat(after.epoch()).as(this::describeEvents).isEqualTo(before.epoch() + 1);
     }
 
     private void assertNoFailover(ClusterStatus after) {
-        assertThat(after.epoch()).isEqualTo(before.epoch());
+        assertThat(after.epoch()).as(this::describeEvents).isEqualTo(before.epoch());
         assertThat(after.primary()).contains(primary);
+    }
+
+    private String describeEvents() {
+        return cluster.ask("history") + "\n" + cluster.ask("events") + "\n" + cluster.describe();
     }
 
     /**
