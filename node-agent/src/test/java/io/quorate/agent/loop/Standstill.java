@@ -38,7 +38,7 @@ record Standstill(StepPlan plan, Standstill.Scope stop) {
      *
      * @param side the side of each step, {@code before} or {@code after}
      */
-    void on(String side) {
+    private void on(String side) {
         List<Boundary> boundaries = plan.boundaries().stream()
                 .filter(boundary -> boundary.step().startsWith(side))
                 .toList();

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Runs the checks of {@link StandstillEverywhereTest} with real servers and guards, at step boundaries that
+ * Runs the checks of {@link StoppedAgentScenarioTest} with real servers and guards, at step boundaries that
  * {@code -Dseed=} selects. An agent freezes between two steps until its lease has expired, and then resumes. It tests
  * four boundaries, or twelve in long runs.
  */

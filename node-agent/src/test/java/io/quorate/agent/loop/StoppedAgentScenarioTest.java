@@ -4,15 +4,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Tests a stall of the whole agent, which leaves only its guard. {@link StandstillEverywhereTest} covers the other half
- * of the boundaries.
- */
+/** Tests a stall of the whole agent, which leaves only its guard. See {@link Standstill}. */
 @Tag("slow")
 class StoppedAgentScenarioTest {
     @ParameterizedTest
     @EnumSource
-    void an_agent_that_is_frozen_before_a_step_of_a_plan_writes_nothing_past_its_lease(StepPlan plan) {
-        new Standstill(plan, Standstill.Scope.AGENT).on("before");
+    void an_agent_that_is_frozen_between_two_steps_of_a_plan_writes_nothing_past_its_lease(StepPlan plan) {
+        new Standstill(plan, Standstill.Scope.AGENT).everywhere();
     }
 }
