@@ -80,5 +80,6 @@ class SimulationRangesIT {
         List<Object> fields = List.of(commit, first, seed - first, seconds, failedSeeds);
         String line = String.format(Locale.ROOT, "%s\t%d\t%d\t%.1f\t%s%n", fields.toArray());
         Files.writeString(RECORD, line, CREATE, APPEND);
+        System.out.println((seed - first) + " runs from seed " + first + "; failed seeds: " + failedSeeds);
     }
 }
