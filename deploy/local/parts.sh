@@ -153,7 +153,8 @@ model_and_simulation_parts() {
     test_part "the model: sites" consensus SitesModelIT
     part "simulation: sites" -pl node-agent -am -Pcomputing -DskipITs -Dtest=SitesSimulationTest -Dsurefire.failIfNoSpecifiedTests=false \
         -Dsites.runs=5000
-    test_part "simulation: fixed seeds and seeded bugs" node-agent SimulationIT,PolicySimulationIT,SeededBugsIT -Pcomputing
+    test_part "simulation: all kinds of runs" node-agent SimulationIT,PolicySimulationIT -Pcomputing
+    test_part "simulation: seeded bugs" node-agent SeededBugsIT -Pcomputing
     test_part "simulation: random faults" "${ranges[@]}" -Dsimulation.minutes=20 "$record-lives.tsv"
     test_part "simulation: suspicions" "${ranges[@]}" -Dsimulation.minutes=10 -Dsimulation.eager=true "$record-eager-lives.tsv"
     test_part "simulation: restarts in place" "${ranges[@]}" -Dsimulation.minutes=5 -Dsimulation.restarts=true "$record-restarts.tsv"
