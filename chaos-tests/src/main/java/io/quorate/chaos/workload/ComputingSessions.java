@@ -38,8 +38,7 @@ public final class ComputingSessions implements AutoCloseable {
 
     /** Opens the sessions. They stay idle until {@link #compute}, because a saturated server accepts new connections very slowly. */
     public static ComputingSessions open(Host host, String password, int count) {
-        String url = "jdbc:postgresql://" + host.address() + ":" + Lab.POSTGRES_PORT + "/" + Route.DATABASE
-                + "?sslmode=disable&preferQueryMode=simple&loginTimeout=60";
+        String url = url(host);
         ComputingSessions sessions = new ComputingSessions();
         ExecutorService threads = Executors.newFixedThreadPool(CONNECTING_THREADS);
         try {
@@ -55,6 +54,11 @@ public final class ComputingSessions implements AutoCloseable {
         } finally {
             threads.shutdown();
         }
+    }
+
+    static String url(Host host) {
+        return "jdbc:postgresql://" + host.address() + ":" + Lab.POSTGRES_PORT + "/" + Route.DATABASE
+                + "?sslmode=disable&preferQueryMode=simple&loginTimeout=60";
     }
 
     private void connect(String url, String password) {
