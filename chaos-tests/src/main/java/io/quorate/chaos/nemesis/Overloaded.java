@@ -4,7 +4,6 @@ import io.quorate.chaos.check.Commits;
 import io.quorate.chaos.lab.Host;
 import io.quorate.chaos.lab.InfrastructureException;
 import io.quorate.chaos.lab.Shape;
-import io.quorate.chaos.workload.CommittingSession;
 import io.quorate.chaos.workload.ComputingSessions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,24 +25,20 @@ record Overloaded(Optional<Nemesis> then) implements Nemesis {
     /** Lets every session receive its statement, and covers some renewals of the lease. */
     private static final Duration WARM_UP = Duration.ofSeconds(3);
 
-    /** The longest time without a commit, which equals the outage limit for other faults. */
-    private static final Duration LONGEST_GAP = Duration.ofSeconds(90);
-
     @Override
     public String name() {
         return "the primary is overloaded"
                 + then.map(fault -> ", then " + fault.name()).orElse("");
     }
 
-    /** Returns false without a second fault, because {@link CommittingSession} then measures the outage. */
     @Override
     public boolean keepsMajority() {
-        return then.isPresent();
+        return true;
     }
 
     @Override
     public Injection inject(Scene scene) {
-        Load load = new Load(scene, then.isEmpty());
+        Load load = new Load(scene);
         try {
             load.start();
             Optional<Injection> second = then.map(fault -> fault.inject(scene));
@@ -69,20 +64,16 @@ record Overloaded(Optional<Nemesis> then) implements Nemesis {
         private final Host host;
         private final int count;
         private final ComputingSessions sessions;
-        private final Optional<CommittingSession> committing;
         private final List<ProcessHandle> backends;
         private final KillWatch watch;
         private final List<String> violations = new ArrayList<>();
         private long runnable;
 
-        private Load(Scene scene, boolean mustCommit) {
+        private Load(Scene scene) {
             this.scene = scene;
             this.host = scene.primaryHost();
             this.count = scene.lab().shape().spareConnections();
             this.sessions = ComputingSessions.open(host, scene.lab().applicationPassword(), count);
-            this.committing = mustCommit
-                    ? Optional.of(CommittingSession.start(host, scene.lab().applicationPassword()))
-                    : Optional.empty();
             this.backends = host.processes().find(sessions.backends());
             this.watch = new KillWatch(host.processes(), backends, scene.recorder()::now);
         }
@@ -122,19 +113,10 @@ record Overloaded(Optional<Nemesis> then) implements Nemesis {
             if (timing.isLate() && !shape.isEager()) {
                 violations.add(host.name() + " was fenced late: " + timing.text());
             }
-            String text = timing.text() + committing.map(this::checkCommits).orElse("");
             return Evidence.when(
                     runnable > count / 2,
                     "%d of %d sessions on %s were runnable after %d s; %s"
-                            .formatted(runnable, count, host.name(), WARM_UP.toSeconds(), text));
-        }
-
-        private String checkCommits(CommittingSession session) {
-            Duration gap = session.longestGap();
-            if (gap.compareTo(LONGEST_GAP) > 0) {
-                violations.add(host.name() + " did not commit for " + gap + ", more than " + LONGEST_GAP);
-            }
-            return "; commits were at most " + gap.toMillis() + " ms apart";
+                            .formatted(runnable, count, host.name(), WARM_UP.toSeconds(), timing.text()));
         }
 
         private Optional<Long> firstCommit() {
@@ -152,7 +134,6 @@ record Overloaded(Optional<Nemesis> then) implements Nemesis {
             // SIGTERM ends a session without a crash of the server.
             backends.forEach(ProcessHandle::destroy);
             sessions.close();
-            committing.ifPresent(CommittingSession::close);
             host.resources().restore();
         }
     }

@@ -26,8 +26,12 @@ import org.slf4j.LoggerFactory;
 public final class ComputingSessions implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ComputingSessions.class);
 
-    /** The time limit ends the load if the test dies. */
-    private static final String LOOP = "DO $$ BEGIN WHILE clock_timestamp() < now() + '10 min' LOOP END LOOP; END $$";
+    /**
+     * Computes with a single snapshot. A PL/pgSQL loop takes one in each iteration, so some preempted session would
+     * always hold ProcArrayLock and block all commits and logins. The time limit ends the load if the test dies.
+     */
+    private static final String LOOP = "SELECT n FROM (SELECT generate_series(1, 1000000000000) AS n) AS numbers"
+            + " WHERE clock_timestamp() > now() + '10 min' LIMIT 1";
 
     private static final int CONNECTING_THREADS = 6;
     private static final long STACK_BYTES = 256 * 1024;
@@ -38,7 +42,8 @@ public final class ComputingSessions implements AutoCloseable {
 
     /** Opens the sessions. They stay idle until {@link #compute}, because a saturated server accepts new connections very slowly. */
     public static ComputingSessions open(Host host, String password, int count) {
-        String url = url(host);
+        String url = "jdbc:postgresql://" + host.address() + ":" + Lab.POSTGRES_PORT + "/" + Route.DATABASE
+                + "?sslmode=disable&preferQueryMode=simple&loginTimeout=60";
         ComputingSessions sessions = new ComputingSessions();
         ExecutorService threads = Executors.newFixedThreadPool(CONNECTING_THREADS);
         try {
@@ -54,11 +59,6 @@ public final class ComputingSessions implements AutoCloseable {
         } finally {
             threads.shutdown();
         }
-    }
-
-    static String url(Host host) {
-        return "jdbc:postgresql://" + host.address() + ":" + Lab.POSTGRES_PORT + "/" + Route.DATABASE
-                + "?sslmode=disable&preferQueryMode=simple&loginTimeout=60";
     }
 
     private void connect(String url, String password) {

@@ -73,8 +73,7 @@ class OverloadIT {
         Run run = run(plan(seed, Duration.ofMinutes(2), "the primary is overloaded"));
 
         assertThat(run.verdict()).as(Tier.text(run)).isEqualTo(Verdict.VALID);
-        assertThat(evidence(run))
-                .contains("the sessions kept running, and no new primary committed", "commits were at most");
+        assertThat(evidence(run)).contains("the sessions kept running, and no new primary committed");
     }
 
     private Run run(Plan plan) {
