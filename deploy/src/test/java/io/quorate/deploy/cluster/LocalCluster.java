@@ -293,11 +293,15 @@ final class LocalCluster implements AutoCloseable {
                 .toList());
     }
 
-    /** Runs a command of {@code quorate-agent} with any configuration file. */
+    /** Runs a command of {@code quorate-agent} with any configuration file, or with none and PostgreSQL in PATH. */
     ProgramRun agent(Path config, String command, String... options) {
         String agent = directory.resolve("dist/bin/quorate-agent").toString();
-        return runAgent(Stream.concat(Stream.of(agent, command, "--config", config.toString()), Stream.of(options))
-                .toList());
+        List<String> line = new ArrayList<>(List.of(agent, command, "--config", config.toString()));
+        line.addAll(List.of(options));
+        if (Files.notExists(config)) {
+            line.addAll(0, List.of("env", "PATH=" + ProgramRun.DEFAULT_PATH + ":" + postgresPrograms()));
+        }
+        return runAgent(line);
     }
 
     /** Runs {@code quorate-agent access} on a node, and returns the new client certificate file. */

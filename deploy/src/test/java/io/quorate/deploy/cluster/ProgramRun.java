@@ -16,6 +16,8 @@ import java.util.stream.Stream;
 
 /** The result of a program that has exited. */
 record ProgramRun(int exitCode, String stdout, String stderr) {
+    static final String DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /** Returns the exit code and both output streams, for use in an assertion message. */
@@ -51,7 +53,7 @@ record ProgramRun(int exitCode, String stdout, String stderr) {
             try {
                 ProcessBuilder builder = new ProcessBuilder(command);
                 builder.environment().clear();
-                builder.environment().put("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
+                builder.environment().put("PATH", DEFAULT_PATH);
                 builder.environment().putAll(environment);
                 Process process = builder.redirectInput(Path.of("/dev/null").toFile())
                         .redirectOutput(stdout.toFile())
