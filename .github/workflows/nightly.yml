@@ -25,7 +25,9 @@ jobs:
       matrix:
         part: ${{ fromJSON(needs.list.outputs.parts) }}
     # These parts download packages from the host's Debian mirror, and GitHub has no Debian runner of its own.
-    runs-on: ${{ (contains(matrix.part, 'Debian') || contains(matrix.part, 'pgBackRest')) && vars.DEBIAN_RUNNER || 'ubuntu-24.04' }}
+    runs-on: >-
+      ${{ (contains(matrix.part, 'Debian') || contains(matrix.part, 'pgBackRest') || contains(matrix.part, 'PostgreSQL 19')
+      || contains(matrix.part, 'Ansible') || contains(matrix.part, 'migrations')) && vars.DEBIAN_RUNNER || 'ubuntu-24.04' }}
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
