@@ -236,10 +236,7 @@ class AdmissionIT {
         servers.await(() -> Files.exists(segment), servers::logs);
         b.done(b.server().stopFast(LIMIT));
         Path aside = Files.move(segment, servers.root().resolve("segment"));
-        assertThat(new ProcessBuilder("mkfifo", "-m", "666", segment.toString())
-                        .start()
-                        .waitFor())
-                .isZero();
+        NamedPipe.at(segment);
 
         b.done(b.server().startFenced(LIMIT, () -> replacePipe(segment, aside)));
 

@@ -92,8 +92,7 @@ class HungServerIT {
         assertThat(a.server().kill(LIMIT)).isTrue();
         // The startup process first opens the history file of the next timeline, and blocks forever on this FIFO.
         Path history = a.dataFile("pg_wal/00000003.history");
-        assertThat(new ProcessBuilder("mkfifo", history.toString()).start().waitFor())
-                .isZero();
+        NamedPipe.at(history);
         startByHand();
 
         servers.await(

@@ -1,15 +1,14 @@
 package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.consensus.model.Epoch;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
-import java.util.Arrays;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -37,15 +36,13 @@ class InterruptedCrashRecoveryIT {
                 successor.execute("SET synchronous_commit TO local; SELECT txid_current()");
             }
             former.execute("CHECKPOINT");
-            // Makes crash recovery long enough to be interrupted before the deletion.
-            former.execute("SET synchronous_commit TO local; CREATE TABLE lost (id int);"
-                    + " INSERT INTO lost SELECT generate_series(1, 700000)");
+            former.execute("SET synchronous_commit TO local; CREATE TABLE lost (id int)");
             former.execute("SET synchronous_commit TO local; DELETE FROM kept WHERE id < 50");
             // The query sets the hint bits of the deletion, and the insert evicts that page from shared_buffers.
             assertThat(former.query("SELECT count(*)::text FROM kept")).containsExactly("51");
             former.execute("SET synchronous_commit TO local; INSERT INTO lost SELECT generate_series(1, 100000)");
             assertThat(former.server().kill(LIMIT)).isTrue();
-            interruptCrashRecovery(former);
+            interruptCrashRecovery(servers, former);
 
             former.done(former.server().rewindTo(successor.asUpstream(), LIMIT));
 
@@ -54,23 +51,39 @@ class InterruptedCrashRecoveryIT {
         }
     }
 
-    private static void interruptCrashRecovery(TestServer node) throws IOException {
+    /**
+     * Stops the server before it replays the deletion. A named pipe replaces a file that the startup process reads just
+     * before its replay, and holds that process until the postmaster has passed on the shutdown request.
+     */
+    private static void interruptCrashRecovery(TestServers servers, TestServer node) throws IOException {
         String data = node.settings().data().toString();
-        Path control = node.dataFile("global/pg_control");
-        byte[] crashed = Files.readAllBytes(control);
-        String options = "-c config_file=" + node.settings().state().resolve("postgresql.conf");
-        assertThat(node.runManually("pg_ctl", "start", "-W", "-D", data, "-l", "/dev/null", "-o", options)
-                        .isSuccess())
-                .isTrue();
-        Awaitility.await()
-                .atMost(LIMIT)
-                .pollInterval(Duration.ofMillis(1))
-                .until(() -> !Arrays.equals(Files.readAllBytes(control), crashed));
-        assertThat(node.runManually("pg_ctl", "stop", "-D", data, "-m", "fast").isSuccess())
-                .isTrue();
-        String state = node.runManually("pg_controldata", data).output();
-        assumeTrue(
-                state.matches("(?s).*Minimum recovery ending location: +0/0\\n.*"),
-                "crash recovery finished before the server was stopped");
+        Path origins = node.dataFile("pg_logical/replorigin_checkpoint");
+        Path aside = Files.move(origins, origins.resolveSibling("aside"));
+        NamedPipe.at(origins);
+        try (RandomAccessFile pipe = new RandomAccessFile(origins.toFile(), "rw")) {
+            String options = "-c config_file=" + node.settings().state().resolve("postgresql.conf");
+            assertThat(node.runManually("pg_ctl", "start", "-W", "-D", data, "-l", "/dev/null", "-o", options)
+                            .isSuccess())
+                    .isTrue();
+            servers.await(() -> rejectsConnections(node), () -> "the postmaster answers");
+            assertThat(node.runManually("pg_ctl", "stop", "-W", "-D", data, "-m", "fast")
+                            .isSuccess())
+                    .isTrue();
+            // The postmaster handles a pending signal before it answers a connection.
+            servers.await(() -> rejectsConnections(node), () -> "the postmaster answers");
+            pipe.write(Files.readAllBytes(aside));
+            servers.await(() -> node.processes().postmaster().isEmpty(), () -> "the server has stopped");
+        }
+        Files.move(aside, origins, StandardCopyOption.REPLACE_EXISTING);
+        assertThat(node.runManually("pg_controldata", data).output())
+                .contains("shut down in recovery")
+                .containsPattern("Minimum recovery ending location: +0/0\n");
+    }
+
+    private static boolean rejectsConnections(TestServer node) {
+        String port = Integer.toString(node.settings().port());
+        return node.runManually("pg_isready", "-h", node.settings().host(), "-p", port)
+                .output()
+                .contains("rejecting connections");
     }
 }

@@ -20,7 +20,15 @@ final class NamedPipe {
     }
 
     static NamedPipe in(Path directory) {
-        Path path = directory.resolve("pipe");
+        try {
+            Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return at(directory.resolve("pipe"));
+    }
+
+    static NamedPipe at(Path path) {
         try {
             if (new ProcessBuilder("mkfifo", "-m", "666", path.toString())
                             .start()
@@ -28,7 +36,6 @@ final class NamedPipe {
                     != 0) {
                 throw new AssertionError("could not create a named pipe at " + path);
             }
-            Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (InterruptedException e) {
