@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -37,7 +36,8 @@ class LargeUpgradeIT {
                 .as("this test chooses its versions")
                 .isNullOrEmpty();
         assumeThat(Stream.of("16", "17", "18")
-                        .map(version -> binaries(version).resolve("../..").normalize())
+                        .map(version ->
+                                UpgradeServerIT.fetch(version).resolve("../..").normalize())
                         .distinct())
                 .as("the agent finds another version only next to its own")
                 .hasSize(1);
@@ -85,7 +85,7 @@ class LargeUpgradeIT {
                 Map.of(),
                 LIMIT,
                 ServerAccount.command(List.of(
-                        binaries("17").resolve("pg_amcheck").toString(),
+                        UpgradeServerIT.fetch("17").resolve("pg_amcheck").toString(),
                         "--heapallindexed",
                         "--host="
                                 + sql(cluster, standby, "SHOW unix_socket_directories")
@@ -133,15 +133,6 @@ class LargeUpgradeIT {
     private static LocalCluster create() throws IOException {
         return LocalCluster.in(
                 ClusterLocation.singleUse(3), ClusterShape.TWO_AND_A_WITNESS, Map.of(LocalCluster.POSTGRESQL, "16"));
-    }
-
-    private static Path binaries(String version) {
-        ProgramRun fetched = ProgramRun.of(
-                System.getenv(),
-                LIMIT,
-                List.of(LocalCluster.SCRIPTS.resolve("fetch-postgresql").toString(), version));
-        assertThat(fetched.exitCode()).as(fetched.output()).isZero();
-        return Path.of(fetched.stdout().strip());
     }
 
     private static String standby(LocalCluster cluster) {

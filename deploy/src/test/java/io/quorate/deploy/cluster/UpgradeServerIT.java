@@ -1,7 +1,6 @@
 package io.quorate.deploy.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -360,7 +359,7 @@ class UpgradeServerIT {
                 System.getenv(),
                 FETCH,
                 List.of(LocalCluster.SCRIPTS.resolve("fetch-postgresql").toString(), version));
-        assumeThat(fetched.exitCode()).as(fetched.output()).isZero();
+        assertThat(fetched.exitCode()).as(fetched.output()).isZero();
         return Path.of(fetched.stdout().strip());
     }
 
