@@ -73,6 +73,10 @@ final class ServerProperties {
         // Metadata entries double the writes, but they are the only stored record of the commit index. Without them, a
         // node that restarts without a quorum would return to the members, epoch and pause state of its last snapshot.
         RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, true);
+        // By default, a follower chains each append to the previous one. Concurrent requests can enter that chain in
+        // the
+        // wrong order, and after one failure every later append fails too, until the agent is restarted.
+        RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
     }
 
     private static void snapshots(RaftProperties properties, RatisSettings settings) {
