@@ -40,7 +40,8 @@ class FailedAppendIT {
             nodes.awaitEqualStates(nodes.apply(RENEWAL));
             NodeId leader = nodes.awaitLeader();
             NodeId follower = nodes.other(leader);
-            List<NodeId> others = List.of(leader, nodes.other(leader, follower));
+            // The leader stops last, so that no election separates the follower's term from that of its last entry.
+            List<NodeId> others = List.of(nodes.other(leader, follower), leader);
             others.forEach(nodes::stop);
 
             failAnAppend(nodes, leader, follower);
