@@ -20,6 +20,7 @@ import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.proto.RaftProtos;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
@@ -36,6 +37,7 @@ import org.apache.ratis.protocol.exceptions.LeaderSteppingDownException;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.StateMachine;
@@ -111,6 +113,8 @@ final class RaftNode implements AutoCloseable {
         RaftPeer[] peers = settings.voters().stream().map(RaftNames::peer).toArray(RaftPeer[]::new);
         RaftPeerId self = RaftNames.peerId(settings.self(), settings.incarnation());
         PeerServiceOnly peersOnly = new PeerServiceOnly(self);
+        CompletableFuture<RaftServer> built = new CompletableFuture<>();
+        AppendGate appends = new AppendGate(entry -> awaitsFlush(built.join(), group, entry));
         Parameters parameters = new Parameters();
         GrpcServices.Customizer portGate = (builder, types) -> builder;
         if (settings.tls().isPresent()) {
@@ -124,8 +128,9 @@ final class RaftNode implements AutoCloseable {
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,
                 (builder, types) -> network.customize(
-                        effectivePortGate.customize(peersOnly.customize(builder, types), types), types));
-        return RaftServer.newBuilder()
+                        effectivePortGate.customize(peersOnly.customize(builder.intercept(appends), types), types),
+                        types));
+        RaftServer server = RaftServer.newBuilder()
                 .setServerId(self)
                 .setGroup(RaftGroup.valueOf(group, peers))
                 // The builder's default option would wipe the directory.
@@ -134,6 +139,23 @@ final class RaftNode implements AutoCloseable {
                 .setParameters(parameters)
                 .setStateMachine(stateMachine)
                 .build();
+        built.complete(server);
+        return server;
+    }
+
+    /** Returns true if the log contains the entry only in memory. Ratis itself rejects the requests to a server that is not running. */
+    private static boolean awaitsFlush(RaftServer server, RaftGroupId group, LogEntryProto entry) {
+        RaftServer.Division division;
+        try {
+            division = server.getDivision(group);
+        } catch (IOException notStarted) {
+            return false;
+        }
+        if (division.getInfo().getLifeCycleState() != LifeCycle.State.RUNNING) {
+            return false;
+        }
+        RaftLog log = division.getRaftLog();
+        return log.getFlushIndex() < entry.getIndex() && log.contains(TermIndex.valueOf(entry));
     }
 
     Leadership leadership() {
