@@ -56,10 +56,11 @@ final class ReportStreamTest {
             assertThat(deliver()).isEmpty();
             receiverTime.addAndGet(Duration.ofSeconds(1).toNanos());
         }
+        // The sender may open the next stream as soon as it has the response to the last report.
+        assertThat(streams).hasValue(1);
         long last = sequence + 1;
         assertThat(deliver()).isEmpty();
         assertThat(received).as("the report that ends the stream").contains(last);
-        assertThat(streams).hasValue(1);
 
         assertThat(deliver()).isEmpty();
         assertThat(streams).hasValue(2);
