@@ -143,7 +143,7 @@ final class RaftNode implements AutoCloseable {
         return server;
     }
 
-    /** Returns true if the log contains the entry only in memory. Ratis itself rejects the requests to a server that is not running. */
+    /** Returns true if a running server has the entry only in memory. A server that is still starting may not have opened its log. */
     private static boolean awaitsFlush(RaftServer server, RaftGroupId group, LogEntryProto entry) {
         RaftServer.Division division;
         try {

@@ -74,9 +74,8 @@ final class ServerProperties {
         // node that restarts without a quorum would return to the members, epoch and pause state of its last snapshot.
         RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, true);
         // By default, a follower chains each append to the previous one. Concurrent requests can enter that chain in
-        // the
-        // wrong order, and after one failure every later append fails too, until the agent is restarted. AppendGate
-        // orders the requests instead.
+        // the wrong order, and after one failure every later append fails too, until the agent is restarted.
+        // AppendGate orders the requests instead.
         RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
     }
 
