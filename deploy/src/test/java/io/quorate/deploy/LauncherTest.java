@@ -65,17 +65,39 @@ class LauncherTest {
                         "-XX:CICompilerCount=1",
                         "-XX:-UseDynamicNumberOfCompilerThreads",
                         "-XX:-UsePerfData",
-                        "-XX:+ExitOnOutOfMemoryError",
+                        "-XX:+CrashOnOutOfMemoryError",
                         "-XX:+IgnoreUnrecognizedVMOptions",
                         "-XX:+UnlockExperimentalVMOptions",
                         "-XX:TrimNativeHeapInterval=10000",
                         "-Dquorate.home=" + home,
+                        "-XX:OnOutOfMemoryError=kill -KILL %p",
                         VFORK,
                         "-cp",
                         home + "/lib/agent/*",
                         "io.quorate.agent.AgentMain",
                         "--config",
                         "/etc/a file.yaml");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"''", "-Xmx64m -XX:+ExitOnOutOfMemoryError"})
+    void an_agent_that_runs_out_of_heap_exits_like_a_killed_one(String options) throws IOException {
+        Path program = Files.writeString(
+                folder.resolve("Big.java"),
+                "class Big { public static void main(String[] a) { a = new String[1 << 28]; } }");
+        String javaHome = java("17.0.15");
+        // The real JVM gets all options, and runs the program instead of the agent's main class.
+        Files.writeString(
+                Path.of(javaHome, "bin/java"),
+                "#!/bin/bash\nexec '%s/bin/java' \"${@:1:$#-1}\" '%s'\n"
+                        .formatted(System.getProperty("java.home"), program));
+        environment.put("JAVA_HOME", javaHome);
+        environment.put("QUORATE_AGENT_JAVA_OPTS", options);
+
+        CommandRun run = start("quorate-agent");
+
+        assertThat(run.output()).contains("OutOfMemoryError: Java heap space");
+        assertThat(run.exitCode()).isEqualTo(137);
     }
 
     @Test
