@@ -112,19 +112,10 @@ public record ConnectionUri(Optional<String> database, Optional<String> user, bo
 
     private String jdbc(ClusterStatus status, int connectSeconds) {
         List<String> parameters = new ArrayList<>();
-        if (isReadOnly) {
-            parameters.add("targetServerType=preferSecondary");
-            // Without load balancing, every reader would connect to the first standby.
-            parameters.add("loadBalanceHosts=true");
-        } else {
-            parameters.add("targetServerType=primary");
-            // The hosts share one connectTimeout, so a lost first host would leave a remote primary only 1 ms in every
-            // attempt.
-            if (status.getMembersList().stream()
-                    .anyMatch(member -> !member.getMember().getSite().isEmpty())) {
-                parameters.add("loadBalanceHosts=true");
-            }
-        }
+        parameters.add("targetServerType=" + (isReadOnly ? "preferSecondary" : "primary"));
+        // In a fixed order, all readers would use the first standby. The hosts also share one connectTimeout, so a lost
+        // first host would leave a distant primary only 1 ms in every attempt.
+        parameters.add("loadBalanceHosts=true");
         user.ifPresent(name -> parameters.add("user=" + encoded(name)));
         parameters.add("connectTimeout=" + connectSeconds);
         parameters.add("tcpKeepAlive=true");

@@ -63,9 +63,8 @@ class ConnectionUriTest {
     }
 
     @Test
-    void with_sites_pgjdbc_does_not_always_spend_its_timeout_on_the_same_lost_host() {
+    void pgjdbc_does_not_always_spend_its_timeout_on_the_same_lost_host() {
         var status = Statuses.healthy();
-        status.getMembersBuilder(0).getMemberBuilder().setSite("west");
 
         assertThat(new ConnectionUri(Optional.empty(), Optional.empty(), false).jdbc(status.build()))
                 .contains("targetServerType=primary&loadBalanceHosts=true");

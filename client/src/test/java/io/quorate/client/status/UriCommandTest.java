@@ -39,7 +39,7 @@ class UriCommandTest {
         assertThat(result.status()).isEqualTo(ExitCode.OK.number());
         assertThat(uri("--jdbc").out())
                 .isEqualTo("jdbc:postgresql://" + HOSTS
-                        + "/?targetServerType=primary&connectTimeout=5&tcpKeepAlive=true\n");
+                        + "/?targetServerType=primary&loadBalanceHosts=true&connectTimeout=5&tcpKeepAlive=true\n");
         assertThat(uri("--read-only", "-o", "json").out())
                 .contains("\"uri\": \"postgresql://" + HOSTS
                         + "/?target_session_attrs=prefer-standby&connect_timeout=5\"");
