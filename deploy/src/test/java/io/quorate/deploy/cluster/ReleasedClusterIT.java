@@ -11,6 +11,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Starts the stopped clusters of the released versions with the current agents, and checks that nothing they stored is lost. */
 class ReleasedClusterIT {
@@ -75,9 +77,11 @@ class ReleasedClusterIT {
         }
     }
 
-    @Test
-    void the_cluster_of_136a7c00_opens_with_its_policy_and_backups_and_keeps_its_interface() throws IOException {
-        try (ReleasedCluster cluster = ReleasedCluster.unpack("136a7c00")) {
+    @ParameterizedTest
+    @CsvSource({"136a7c00, 20261230-023749F, 20261230-023755F", "65bcf0be, 20270101-081022F, 20270101-081040F"})
+    void a_later_cluster_opens_with_its_policy_and_backups_and_keeps_its_interface(
+            String version, String firstBackup, String secondBackup) throws IOException {
+        try (ReleasedCluster cluster = ReleasedCluster.unpack(version)) {
             cluster.succeed("up", STARTUP_TIMEOUT);
 
             assertThat(cluster.succeed("psql", "-Atc", ROWS)).isEqualTo("5000\n");
@@ -91,8 +95,7 @@ class ReleasedClusterIT {
             JsonNode access = cluster.json("access", "list");
             assertThat(access.path("revocations")).hasToString("[]");
             assertThat(cluster.succeed("clusterctl", "member", "list")).containsPattern("n3 .* 70\\b");
-            assertThat(cluster.json("backup", "list").findValuesAsText("label"))
-                    .contains("20261230-023749F", "20261230-023755F");
+            assertThat(cluster.json("backup", "list").findValuesAsText("label")).contains(firstBackup, secondBackup);
             cluster.succeed("clusterctl", "backup", "verify");
 
             assertThat(cluster.releasedNames(Kind.JSON)).isSubsetOf(jsonFields(cluster));

@@ -8,12 +8,17 @@ import com.google.protobuf.Descriptors.FileDescriptor;
 import io.quorate.deploy.cluster.ReleasedInterface.Kind;
 import io.quorate.deploy.manual.CommandModels;
 import io.quorate.proto.v1.AddScheduledRequest;
+import io.quorate.proto.v1.DeclareDownRequest;
 import io.quorate.proto.v1.FoundCluster;
+import io.quorate.proto.v1.GetRetainedRequest;
 import io.quorate.proto.v1.GetStatusRequest;
+import io.quorate.proto.v1.GetSupportDataRequest;
 import io.quorate.proto.v1.Member;
 import io.quorate.proto.v1.MoveMemberRequest;
+import io.quorate.proto.v1.NodeSlots;
 import io.quorate.proto.v1.PoolReport;
 import io.quorate.proto.v1.ProbeRequest;
+import io.quorate.proto.v1.PromoteClusterRequest;
 import io.quorate.proto.v1.ReadImageRequest;
 import io.quorate.proto.v1.RevokeAccessRequest;
 import java.util.ArrayList;
@@ -34,6 +39,11 @@ class ReleasedInterfaceTest {
             MoveMemberRequest.getDescriptor().getFile(),
             AddScheduledRequest.getDescriptor().getFile(),
             ReadImageRequest.getDescriptor().getFile(),
+            DeclareDownRequest.getDescriptor().getFile(),
+            PromoteClusterRequest.getDescriptor().getFile(),
+            GetRetainedRequest.getDescriptor().getFile(),
+            NodeSlots.getDescriptor().getFile(),
+            GetSupportDataRequest.getDescriptor().getFile(),
             PoolReport.getDescriptor().getFile());
 
     @Test

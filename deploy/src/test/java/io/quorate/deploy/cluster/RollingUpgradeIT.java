@@ -16,7 +16,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Replaces the agents of a released version one by one while a client writes. Each version is built from its commit once. */
 class RollingUpgradeIT {
-    private static final String LATEST_RELEASE = "136a7c00";
+    private static final String LATEST_RELEASE = "65bcf0be";
+    private static final String RELEASE_WITHOUT_FAILOVER_SLOTS = "136a7c00";
     private static final String FIRST_RELEASE = "e4f5f91";
     private static final String RELEASE_WITH_BACKUPS = "d5d084c2";
     private static final Duration AGENT_TIMEOUT = Duration.ofSeconds(60);
@@ -169,7 +170,8 @@ class RollingUpgradeIT {
     @Tag("slow")
     @Test
     void the_subscriber_of_a_permanent_slot_misses_nothing() throws IOException, SQLException {
-        try (LocalCluster cluster = LocalCluster.createWith(ReleasedPrograms.build(LATEST_RELEASE, folder), 3);
+        try (LocalCluster cluster =
+                        LocalCluster.createWith(ReleasedPrograms.build(RELEASE_WITHOUT_FAILOVER_SLOTS, folder), 3);
                 InsertLoad load = Subscriber.publish(cluster);
                 Subscriber subscriber = new Subscriber(cluster)) {
             addSlotAsReleased(cluster);
@@ -196,7 +198,7 @@ class RollingUpgradeIT {
         }
     }
 
-    /** Adds a permanent slot as the manual of the latest release describes. */
+    /** Adds a permanent slot as the manual of that version describes. */
     private static void addSlotAsReleased(LocalCluster cluster) {
         cluster.succeed("clusterctl", "settings", "set", "--add-slot", "changes:app:pgoutput");
         cluster.awaitThat(
