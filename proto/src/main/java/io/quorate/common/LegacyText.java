@@ -41,9 +41,20 @@ public final class LegacyText {
     public static final String LACKS_JOIN_DATA = "lacks what a new node needs: ";
     public static final String SWITCHOVER_POSTPONED = "switchover: waiting, because ";
 
+    // Released clients repeat a request whose refusal contains one of these phrases.
+    public static final String STILL_REACHABLE = " is still reachable";
+    public static final String IS_SYNCHRONOUS = " is a synchronous standby";
+    public static final String SUSPECTED_IN_MEMBER_CHANGE = "the primary is suspected to have failed";
+    public static final String SUSPECTED = "the primary is suspected of having failed";
+    public static final String DURATION_NOT_RENEWED =
+            "the primary has not renewed its lease with the new lease.duration yet";
+
+    /** Begins the stored reason for a vacancy after the addresses of all nodes have changed. */
+    public static final String ADDRESSES_CHANGED_BY = "the addresses of the nodes were changed by ";
+
     /** Matches the refusals of a membership change that end soon after the member has stopped. */
     public static final Pattern NEEDS_STOPPED_MEMBER =
-            Pattern.compile(" is still reachable| is a synchronous standby|the primary is suspected to have failed");
+            Pattern.compile(STILL_REACHABLE + "|" + IS_SYNCHRONOUS + "|" + SUSPECTED_IN_MEMBER_CHANGE);
 
     // Released clients add a problem of their own unless a problem of the cluster starts with one of these.
     public static final String NO_PRIMARY = "no primary";
@@ -329,10 +340,20 @@ public final class LegacyText {
         };
     }
 
+    /** Returns the name of a rewind in the summary of the WAL that it has saved. */
+    public static String rewindOperation(String upstream) {
+        return "rewind to " + upstream;
+    }
+
+    /** Returns the refusal of a command that conflicts with a switchover. */
+    public static String switchoverPending(long id) {
+        return "switchover " + id + " is pending";
+    }
+
     /** Returns the obstacle, without any advice, if a pause was refused for a reason that ends by itself. */
     public static Optional<String> passingObstacleToPause(String refusal) {
-        Matcher obstacle = Pattern.compile("switchover \\d+ is pending|the primary is suspected of having failed"
-                        + "|the primary has not renewed its lease with the new lease\\.duration yet")
+        Matcher obstacle = Pattern.compile(
+                        "switchover \\d+ is pending|" + SUSPECTED + "|" + Pattern.quote(DURATION_NOT_RENEWED))
                 .matcher(refusal);
         return obstacle.lookingAt() ? Optional.of(obstacle.group()) : Optional.empty();
     }

@@ -1,5 +1,6 @@
 package io.quorate.consensus.statemachine;
 
+import io.quorate.common.LegacyText;
 import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.command.Rejection.Code;
 import io.quorate.consensus.command.Transition;
@@ -70,13 +71,13 @@ final class CommandPreconditions {
         if (state.switchover().isPresent()) {
             return refuse(
                     Code.SWITCHOVER_PENDING,
-                    "switchover " + state.switchover().get().id() + " is pending");
+                    LegacyText.switchoverPending(state.switchover().get().id()));
         }
         return state.suspectedAtRenewal().isEmpty()
                 ? Optional.empty()
                 : refuse(
                         Code.LEASE_IS_DOUBTED,
-                        "the primary is suspected of having failed, and an election is in progress: try again in a few seconds");
+                        LegacyText.SUSPECTED + ", and an election is in progress: try again in a few seconds");
     }
 
     static Optional<Rejection> refuse(Code code, String detail) {

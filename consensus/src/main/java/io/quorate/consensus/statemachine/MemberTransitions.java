@@ -1,5 +1,6 @@
 package io.quorate.consensus.statemachine;
 
+import io.quorate.common.LegacyText;
 import io.quorate.consensus.command.ClusterCommand.AddMember;
 import io.quorate.consensus.command.ClusterCommand.ChangeMember;
 import io.quorate.consensus.command.ClusterCommand.RemoveMember;
@@ -77,7 +78,7 @@ final class MemberTransitions {
 
     private static Optional<Rejection> isNotSuspected(ClusterState state) {
         return state.suspectedAtRenewal()
-                .map(renewal -> new Rejection(Code.LEASE_IS_DOUBTED, "the primary is suspected to have failed"));
+                .map(renewal -> new Rejection(Code.LEASE_IS_DOUBTED, LegacyText.SUSPECTED_IN_MEMBER_CHANGE));
     }
 
     private static Optional<SyncReplication> nextRevision(ClusterState state) {
@@ -213,7 +214,8 @@ final class MemberTransitions {
                 ? CommandPreconditions.refuse(
                         Code.QUORUM_NOT_SAFE,
                         node
-                                + " is a synchronous standby: stop its agent and its PostgreSQL server; if they are stopped and no other standby can replace it, run 'clusterctl member set "
+                                + LegacyText.IS_SYNCHRONOUS
+                                + ": stop its agent and its PostgreSQL server; if they are stopped and no other standby can replace it, run 'clusterctl member set "
                                 + node + " --no-sync --few-standbys'")
                 : Optional.empty();
     }

@@ -1,5 +1,6 @@
 package io.quorate.consensus.statemachine;
 
+import io.quorate.common.LegacyText;
 import io.quorate.consensus.command.ClusterCommand.PauseCluster;
 import io.quorate.consensus.command.ClusterCommand.ResumeCluster;
 import io.quorate.consensus.command.Rejection;
@@ -34,10 +35,7 @@ final class PauseTransitions {
         if (state.lease()
                 .filter(lease -> lease.duration().compareTo(state.settings().leaseDuration()) < 0)
                 .isPresent()) {
-            return Transition.rejected(
-                    state,
-                    Code.POLICY_CHANGED,
-                    "the primary has not renewed its lease with the new lease.duration yet");
+            return Transition.rejected(state, Code.POLICY_CHANGED, LegacyText.DURATION_NOT_RENEWED);
         }
         PauseState paused =
                 new PauseState(Kind.PAUSED, state.pause().resumeNumber(), command.requestedBy(), command.isStop());

@@ -1,5 +1,6 @@
 package io.quorate.consensus.statemachine;
 
+import io.quorate.common.LegacyText;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.DecisionLog;
@@ -38,8 +39,6 @@ public final class QuorumRecovery {
      * promotion ranks above all WAL that the log knows, in the order of the timeline IDs.
      */
     public static final int TIMELINE_GAP = 100;
-
-    private static final String RENUMBERED = "the addresses of the nodes were changed by ";
 
     private QuorumRecovery() {}
 
@@ -134,7 +133,7 @@ public final class QuorumRecovery {
     public static boolean keepsAllMembers(ClusterState recovered) {
         return recovered
                 .vacancy()
-                .filter(vacancy -> vacancy.reason().startsWith(RENUMBERED))
+                .filter(vacancy -> vacancy.reason().startsWith(LegacyText.ADDRESSES_CHANGED_BY))
                 .isPresent();
     }
 
@@ -234,7 +233,7 @@ public final class QuorumRecovery {
                 position,
                 false,
                 lost.isEmpty()
-                        ? RENUMBERED + requestedBy
+                        ? LegacyText.ADDRESSES_CHANGED_BY + requestedBy
                         : "the quorum was recovered without " + new TreeSet<>(lost) + " by " + requestedBy,
                 Optional.empty(),
                 Optional.empty());

@@ -7,6 +7,7 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.rpc.Refusals;
 import io.quorate.agent.rpc.RequestChecks;
+import io.quorate.common.LegacyText;
 import io.quorate.common.OperationKind;
 import io.quorate.consensus.codec.MemberCodec;
 import io.quorate.consensus.command.ClusterCommand.AddMember;
@@ -53,7 +54,7 @@ record MemberMove(NodeId self, ClusterView view, OperatorCommands commands, Move
         }
         if (node.equals(self) || view.isReachable(node)) {
             throw Refusals.refused(
-                    node + " is still reachable: stop the node with 'systemctl stop quorate-agent' first");
+                    node + LegacyText.STILL_REACHABLE + ": stop the node with 'systemctl stop quorate-agent' first");
         }
         Refusals.require(OperationConflicts.refusals(view, OperationKind.MEMBER_MOVE, node));
         Refusals.require(new MemberRemoval(view, self, node, Optional.of(after)).refusals());

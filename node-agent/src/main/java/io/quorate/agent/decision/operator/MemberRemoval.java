@@ -3,6 +3,7 @@ package io.quorate.agent.decision.operator;
 import static io.quorate.agent.decision.operator.ClusterConditions.when;
 
 import io.quorate.agent.observation.ClusterView;
+import io.quorate.common.LegacyText;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.util.List;
@@ -24,8 +25,8 @@ public record MemberRemoval(ClusterView view, NodeId self, NodeId node, Optional
                             removal -> when(
                                     removal.successor.map(Member::id).equals(Optional.of(removal.node))
                                             && removal.view.isReachable(removal.node),
-                                    removal.node
-                                            + " is still reachable: only a node that has lost its data needs to be replaced; to replace it anyway, stop its agent first")))
+                                    removal.node + LegacyText.STILL_REACHABLE
+                                            + ": only a node that has lost its data needs to be replaced; to replace it anyway, stop its agent first")))
             .and(Condition.single(
                     "the member is not an unreachable primary of a paused cluster",
                     removal -> PausedLease.ofUnreachableHolder(removal.view)

@@ -4,6 +4,7 @@ import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileTree;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.common.LegacyText;
 import io.quorate.consensus.model.Source;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -65,7 +66,7 @@ public final class RetainedRejoinData {
     record RetainedCopy(Path path, long bytes, String text) {
         /** Returns false for WAL that was discarded to follow a source, because its commits may have been acknowledged. */
         boolean isRemovable() {
-            return holdsWal() && !text.contains("rewind to " + Source.NODE);
+            return holdsWal() && !text.contains(LegacyText.rewindOperation(Source.NODE.name()));
         }
 
         Optional<DivergenceSummary> summary() {

@@ -30,6 +30,7 @@ import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.UpstreamRefusal;
 import io.quorate.agent.postgres.wal.Divergence;
 import io.quorate.agent.postgres.wal.TimelineHistory;
+import io.quorate.common.LegacyText;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
@@ -406,7 +407,7 @@ public final class RewindRun {
     }
 
     private String operation() {
-        return "rewind to " + upstream.node();
+        return LegacyText.rewindOperation(upstream.node().name());
     }
 
     private RewindRecovery beginRecovery(ProgressNote note) {
