@@ -25,8 +25,14 @@ public final class NamedPool implements AutoCloseable {
         return executor;
     }
 
+    /** Interrupts the tasks and waits briefly for them, because an interrupt does not end a file operation at once. */
     @Override
     public void close() {
         executor.shutdownNow();
+        try {
+            boolean unused = executor.awaitTermination(500, TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 }
