@@ -32,7 +32,7 @@
     <quorate.lint>-Xlint:all,-processing</quorate.lint>
     <quorate.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-sources/.* -Xep:MissingSummary:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</quorate.errorprone>
     <quorate.test.jit>-XX:TieredStopAtLevel=1</quorate.test.jit>
-    <quorate.test.jvm>-Xmx384m -XX:+UseSerialGC ${quorate.test.jit} -XX:+IgnoreUnrecognizedVMOptions --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</quorate.test.jvm>
+    <quorate.test.jvm>-Xmx384m -XX:+UseSerialGC ${quorate.test.jit} -XX:+IgnoreUnrecognizedVMOptions --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED -Dquorate.installation.root=/nonexistent</quorate.test.jvm>
 
     <integration-tests.at.once>2</integration-tests.at.once>
     <!-- The PostgreSQL version for integration tests. If empty, the newest installed version is used. -->
@@ -40,6 +40,7 @@
     <!-- Tests with this tag are excluded from the default build. See .github/CONTRIBUTING.md. -->
     <excludedGroups>slow</excludedGroups>
     <groups />
+    <included.unit-tests>${groups}</included.unit-tests>
     <included.integration-tests>${groups}</included.integration-tests>
     <excluded.unit-tests>${excludedGroups}</excluded.unit-tests>
     <excluded.integration-tests>${excludedGroups}</excluded.integration-tests>
@@ -366,6 +367,24 @@
                 </target>
               </configuration>
             </execution>
+            <!-- Hides the user's variables from the tests. Surefire and Failsafe accept only exact names. -->
+            <execution>
+              <id>test-environment</id>
+              <phase>process-test-classes</phase>
+              <goals>
+                <goal>run</goal>
+              </goals>
+              <configuration>
+                <exportAntProperties>true</exportAntProperties>
+                <target>
+                  <exec executable="bash" failonerror="true" outputproperty="surefire.excludedEnvironmentVariables" logError="true">
+                    <arg value="-c" />
+                    <arg value="compgen -e | grep -E '^(PG|QUORATE_|CLUSTERCTL_)' | paste -sd ," />
+                  </exec>
+                  <property name="failsafe.excludedEnvironmentVariables" value="${surefire.excludedEnvironmentVariables}" />
+                </target>
+              </configuration>
+            </execution>
           </executions>
         </plugin>
         <plugin>
@@ -473,6 +492,7 @@
             <!-- Tests run in parallel in separate JVMs. They execute scripts that they have just written, and a concurrent fork in the same
                  JVM can briefly hold such a file open ("Text file busy"). Some tests only wait. -->
             <forkCount>3</forkCount>
+            <groups>${included.unit-tests}</groups>
             <excludedGroups>${excluded.unit-tests}</excludedGroups>
             <argLine>${quorate.test.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
@@ -480,6 +500,10 @@
               <!-- With a single dollar sign, Maven would substitute an empty string before the fork number is known. -->
               <quorate.fork>$${surefire.forkNumber}</quorate.fork>
             </systemPropertyVariables>
+            <environmentVariables>
+              <PG_CLUSTER_CONF_ROOT>/nonexistent/etc/postgresql</PG_CLUSTER_CONF_ROOT>
+              <PSQLRC>/dev/null</PSQLRC>
+            </environmentVariables>
           </configuration>
         </plugin>
         <plugin>
@@ -501,6 +525,8 @@
               <quorate.fork>$${surefire.forkNumber}</quorate.fork>
             </systemPropertyVariables>
             <environmentVariables>
+              <PG_CLUSTER_CONF_ROOT>/nonexistent/etc/postgresql</PG_CLUSTER_CONF_ROOT>
+              <PSQLRC>/dev/null</PSQLRC>
               <QUORATE_LOCAL_POSTGRESQL>${postgres.version}</QUORATE_LOCAL_POSTGRESQL>
             </environmentVariables>
           </configuration>
@@ -601,6 +627,10 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
       </plugin>
       <plugin>
@@ -622,6 +652,28 @@
         <groups>slow</groups>
         <excludedGroups />
       </properties>
+    </profile>
+    <!-- Shortens the unit tests for deploy/local/verify. A class that reads one of these properties needs the tag "sampled". -->
+    <profile>
+      <id>sample</id>
+      <properties>
+        <excluded.unit-tests>slow,exhaustive</excluded.unit-tests>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <systemPropertyVariables>
+                <simulation.seeds>5</simulation.seeds>
+                <standby.runs>2</standby.runs>
+                <sync.seeds>50</sync.seeds>
+              </systemPropertyVariables>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <!-- A test that is selected by name runs even if it is slow: the excluded tag is replaced by one that no test has. -->
     <profile>

@@ -8,8 +8,11 @@ cluster_name=local
 # For each host in turn: a frozen one takes connections and never answers.
 connect_seconds=2
 
+# The tests set LOCAL_CLUSTER_DEFAULT_DIR, so that they cannot find the user's cluster.
 default_directory() {
-    if [[ $EUID -eq 0 ]]; then
+    if [[ ${LOCAL_CLUSTER_DEFAULT_DIR:-} ]]; then
+        printf '%s\n' "$LOCAL_CLUSTER_DEFAULT_DIR"
+    elif [[ $EUID -eq 0 ]]; then
         echo /var/lib/quorate-local
     else
         printf '%s\n' "${XDG_DATA_HOME:-${HOME:?HOME is not set: specify the directory with --dir}/.local/share}/quorate/local"
@@ -277,7 +280,7 @@ print_uri() {
     case ${1:-} in
         --pgbouncer) printf 'postgresql://%s%s@127.0.0.1:%s/%s\n' "$application" "${password:+:$password}" "$port_base" "$application" ;;
         --jdbc)
-            printf 'jdbc:postgresql://%s/%s?targetServerType=primary&user=%s%s&connectTimeout=%s&tcpKeepAlive=true&socketTimeout=10\n' \
+            printf 'jdbc:postgresql://%s/%s?targetServerType=primary&loadBalanceHosts=true&user=%s%s&connectTimeout=%s&tcpKeepAlive=true&socketTimeout=10\n' \
                 "$(postgres_addresses)" "$application" "$application" "${password:+&password=$password}" "$connect_seconds"
             ;;
         *)

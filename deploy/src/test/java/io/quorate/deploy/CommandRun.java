@@ -24,6 +24,9 @@ record CommandRun(int exitCode, String output) {
             try {
                 ProcessBuilder builder = new ProcessBuilder(command);
                 builder.environment().clear();
+                builder.environment().putAll(TestEnvironment.ISOLATION);
+                // Otherwise clusterctl would connect to an agent that is installed on this machine.
+                builder.environment().put("CLUSTERCTL_ACCESS", "none");
                 builder.environment().put("PATH", "/usr/local/bin:/usr/bin:/bin");
                 builder.environment().putAll(environment);
                 Process process = builder.redirectErrorStream(true)

@@ -52,7 +52,7 @@ class LocalClusterTest {
         assertThat(cluster.run("uri", "--jdbc").output())
                 .isEqualTo(
                         "jdbc:postgresql://" + addresses()
-                                + "/app?targetServerType=primary&user=app&password=p%3A%40%25%2Fw%20application&connectTimeout=2&tcpKeepAlive=true&socketTimeout=10\n");
+                                + "/app?targetServerType=primary&loadBalanceHosts=true&user=app&password=p%3A%40%25%2Fw%20application&connectTimeout=2&tcpKeepAlive=true&socketTimeout=10\n");
         assertThat(cluster.run("clusterctl", "history", "--x").output()).startsWith("stand-in: history --x at ");
         List<String> pids = agentPids();
         assertThat(cluster.run("down", "--purge").exitCode()).isZero();

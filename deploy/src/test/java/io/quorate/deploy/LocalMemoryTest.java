@@ -36,6 +36,11 @@ class LocalMemoryTest {
     }
 
     @Test
+    void a_test_cannot_find_the_default_cluster_of_the_user() {
+        assertThat(cluster.runUnnamed("uri").output()).contains("there is no local cluster in /dev/null/");
+    }
+
+    @Test
     void uses_and_reports_the_cluster_of_the_last_up() {
         cluster.up(1);
         String note = "using the cluster in " + cluster.directory + ", on which 'up' ran last";

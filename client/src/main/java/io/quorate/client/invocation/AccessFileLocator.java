@@ -4,6 +4,7 @@ import io.quorate.client.Access;
 import io.quorate.client.AccessFile;
 import io.quorate.client.LocalSocket;
 import io.quorate.common.LocalApi;
+import io.quorate.common.host.InstalledFiles;
 import io.quorate.common.host.Instance;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -25,7 +26,7 @@ public final class AccessFileLocator {
     private static final String AGENT_CERTIFICATE_FILE = "tls/" + LocalApi.CERTIFICATE_FILE;
 
     /** The directory of the agent configuration file on a node. Every user can check whether it exists. */
-    static final Path CONFIG_DIRECTORY = Path.of("/etc/quorate");
+    static final Path CONFIG_DIRECTORY = InstalledFiles.at("/etc/quorate");
 
     private AccessFileLocator() {}
 

@@ -1,5 +1,6 @@
 package io.quorate.client.invocation;
 
+import io.quorate.common.host.InstalledFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -9,7 +10,7 @@ import java.nio.file.Path;
  * Reads the state directory from the agent configuration file on this machine. For speed, only that one line is parsed.
  */
 final class AgentConfigFile {
-    private static final Path DEFAULT_STATE_DIRECTORY = Path.of("/var/lib/quorate/state");
+    private static final Path DEFAULT_STATE_DIRECTORY = InstalledFiles.at("/var/lib/quorate/state");
     private static final String STATE = "state_directory:";
 
     private AgentConfigFile() {}

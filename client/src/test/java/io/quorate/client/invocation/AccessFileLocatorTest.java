@@ -68,4 +68,12 @@ class AccessFileLocatorTest {
                 .isInstanceOf(UsageException.class)
                 .hasMessageContaining("invalid value \"..\" for QUORATE_INSTANCE");
     }
+
+    @Test
+    void the_tests_see_neither_an_installed_agent_nor_the_variables_of_the_user() {
+        assertThat(AccessFileLocator.CONFIG_DIRECTORY).isNotEqualTo(Path.of("/etc/quorate"));
+        assertThat(System.getenv().keySet())
+                .filteredOn(name -> name.matches("(PG|QUORATE_|CLUSTERCTL_).*"))
+                .containsExactly("PG_CLUSTER_CONF_ROOT");
+    }
 }

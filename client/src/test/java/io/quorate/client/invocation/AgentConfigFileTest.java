@@ -2,6 +2,7 @@ package io.quorate.client.invocation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.common.host.InstalledFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class AgentConfigFileTest {
-    private static final Path DEFAULT = Path.of("/var/lib/quorate/state");
+    private static final Path DEFAULT = InstalledFiles.at("/var/lib/quorate/state");
 
     @TempDir
     private Path directory;

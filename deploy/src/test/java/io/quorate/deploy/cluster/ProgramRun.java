@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.quorate.deploy.TestEnvironment;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -53,6 +54,7 @@ record ProgramRun(int exitCode, String stdout, String stderr) {
             try {
                 ProcessBuilder builder = new ProcessBuilder(command);
                 builder.environment().clear();
+                builder.environment().putAll(TestEnvironment.ISOLATION);
                 builder.environment().put("PATH", DEFAULT_PATH);
                 builder.environment().putAll(environment);
                 Process process = builder.redirectInput(Path.of("/dev/null").toFile())

@@ -5,6 +5,7 @@ import io.quorate.agent.config.ConfigException;
 import io.quorate.agent.config.ConfigFile;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.fencing.LeaseDirectoryLocator;
+import io.quorate.common.host.InstalledFiles;
 import io.quorate.common.host.Instance;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -89,7 +90,7 @@ final class ConfigOption {
         try {
             return Instance.selected(instance, environment)
                     .map(Instance::configFile)
-                    .orElse(Path.of(DEFAULT));
+                    .orElse(InstalledFiles.at(DEFAULT));
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
         }

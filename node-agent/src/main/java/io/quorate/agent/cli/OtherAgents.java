@@ -5,6 +5,7 @@ import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.ConfigException;
 import io.quorate.agent.config.ConfigFile;
 import io.quorate.agent.config.StartChecks;
+import io.quorate.common.host.InstalledFiles;
 import io.quorate.common.host.Instance;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +27,7 @@ final class OtherAgents {
 
     /** Returns the port conflicts of a new node that systemd will run or, if there are none, its failed start checks. */
     static List<String> failuresOfNewNode(AgentConfig node, Path file) {
-        Path unnamed = Path.of(ConfigOption.DEFAULT);
+        Path unnamed = InstalledFiles.at(ConfigOption.DEFAULT);
         List<String> failures = new ArrayList<>();
         if (file.equals(unnamed) || Instance.ofConfigFile(file).isPresent()) {
             Stream.concat(Stream.of(unnamed), Instance.onThisHost().stream().map(Instance::configFile))

@@ -49,7 +49,7 @@ public record Instance(String name) {
 
     /** Returns the instances that are configured on this host, or none if the user may not see them. */
     public static List<Instance> onThisHost() {
-        String[] names = CONFIG_ROOT.toFile().list();
+        String[] names = InstalledFiles.at(CONFIG_ROOT.toString()).toFile().list();
         return Stream.ofNullable(names)
                 .flatMap(Arrays::stream)
                 .sorted()
