@@ -8,7 +8,8 @@ chosen_parts=() names_of_parts=()
 # Beside the one that is installed, which every change meets.
 postgresql_versions=(13 14 16 17 18)
 has_image=''
-quick_tests=("quick tests" -Dincluded.integration-tests=quick)
+# The quick tests run fewer seeds in the unit tests with the tag "sampled", and omit those with the tag "exhaustive".
+quick_tests=("quick tests" -Dincluded.integration-tests=quick -T2 -Psample)
 no_unit_tests=(-Dtest=None -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false)
 # Selects the tests in containers that do not run on every change.
 other_container_tests=('-Dchaos.groups=slow | !chaos-smoke' -Dchaos.excluded=nothing)
@@ -51,12 +52,12 @@ default_parts() {
     test_part "a round of the benchmark" deploy BenchmarkIT -Dbenchmark.rounds=1 -Dbenchmark.output="$project_root/target"
 }
 
-# Together with the quick tests, these parts run each test that is not slow once. .ci/run names each of them.
+# Together with the quick tests, these parts run each test that is not slow, with all its seeds. .ci/run names each of them.
 parts_for_every_change() {
     local rest=-Dexcluded.integration-tests=slow,quick
     QUORATE_LOCAL_STYLE=here goals='test-compile spotless:check' part "every change: style"
     # No names are given here, because ProtocolModelIT would then check the model even if it has not changed.
-    part "every change: components" -pl node-agent,client -am "${no_unit_tests[@]}" "$rest"
+    part "every change: components" -pl node-agent,client -am '-Dincluded.unit-tests=sampled|exhaustive' "$rest"
     test_part "every change: real nodes" deploy 'io/quorate/deploy/**/*IT' "$rest"
     needs_root=yes prepare=prepare_image test_part "every change: containers" chaos-tests 'io/quorate/chaos/**/*IT' -Pchaos-smoke "$rest"
 }

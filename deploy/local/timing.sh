@@ -4,6 +4,8 @@ timing_report=$project_root/deploy/src/test/java/io/quorate/deploy/TimingReport.
 module_header='^\[.*INFO.*\] .*-<.*:([[:alnum:]_.-]+).* >-'
 # Matches the totals of a module, and the classes with failed or skipped tests.
 test_result='Tests run: [1-9].*Skipped: [0-9]+$|(WARNING|ERROR).* Tests run: '
+# Also matches a test JVM that failed without writing a report.
+ignored_failure='^\[ERROR\] (Tests run: |There (are test failures|was a timeout|was an error))|SurefireBooterForkException'
 failure_lines=60
 notes='' maven_log=''
 
@@ -21,19 +23,36 @@ log_line() {
 
 # Logs Maven's output, and prints only the modules and their results. A build server may keep no files, so it gets all output.
 note_modules() {
-    local line
+    local line='' piece code begun=$SECONDS printed=$SECONDS classes=0
     # Whoever interrupts everything wants to see how it ends.
     trap '' HUP INT TERM
     : >"$notes.reading"
-    while IFS= read -r line || [[ $line ]]; do
-        log_line "$line"
-        if [[ $line =~ $module_header ]]; then
-            begin_step "${BASH_REMATCH[1]}"
-            printf '%s\n' "$line"
-        elif [[ ${CI:-} || $line =~ $test_result ]]; then
-            printf '%s\n' "$line"
+    while :; do
+        if ((SECONDS - printed >= 2 * progress_seconds)); then
+            say "still running ($((SECONDS - begun)) s, $classes test classes finished)"
+            printed=$SECONDS
         fi
+        code=0
+        IFS= read -r -t 1 piece || code=$?
+        line+=$piece
+        # After a timeout, the rest of the line is still to come.
+        ((code <= 128)) || continue
+        [[ $code == 0 || $line ]] || break
+        log_line "$line"
+        [[ $line != *'Tests run: '*' -- in '* ]] || classes=$((classes + 1))
+        [[ ! $line =~ $module_header ]] || begin_step "${BASH_REMATCH[1]}"
+        if [[ ${CI:-} || $line =~ $module_header || $line =~ $test_result ]]; then
+            printf '%s\n' "$line"
+            printed=$SECONDS
+        fi
+        line=''
     done
+}
+
+# Succeeds if a test report that was written after this time, in seconds since 1970, contains a failure.
+has_failed_tests() {
+    [[ $(find "$project_root" -ignore_readdir_race -path '*/target/*-reports/TEST-*.xml' -newermt "@$1" \
+        -exec grep -lE '^ *<(failure|error)[ />]' {} +) ]]
 }
 
 # Runs Maven with these arguments and returns its exit code.
@@ -54,13 +73,18 @@ timed_maven() {
 
 # Runs Maven, and ends with its errors and the path of its log. Arguments: NAME MAVEN_ARGUMENT...
 logged_maven() {
-    local name=$1 begun=$SECONDS code=0 result=passed times
+    local name=$1 begun=$SECONDS code=0 result=passed times started
     shift
     maven_log=$project_root/target/verify/$(printf %s "$name" | tr -cs '[:alnum:]' -).log
     rm -f "$maven_log"
     log_line "mvn ${*@Q}"
     say "running $name"
-    timed_maven "$@" || code=$?
+    started=$(date +%s.%N)
+    # After a failed test, Maven would skip all modules that depend on that test's module, even with --fail-at-end.
+    timed_maven -Dmaven.test.failure.ignore "$@" || code=$?
+    if ((code == 0)) && { has_failed_tests "$started" || grep -aqE "$ignored_failure" "$maven_log"; }; then
+        code=1
+    fi
     times=$(tell_times) notes=''
     log_line "$times"
     [[ ! ${CI:-} ]] || printf '%s\n' "$times"

@@ -116,6 +116,24 @@ class TimingReportTest {
         assertThat(log()).contains(oneClass, "noise");
     }
 
+    @Test
+    void a_failed_test_does_not_stop_the_build_but_fails_it() throws IOException {
+        Path report = report("proto", "surefire", "RulesTest", "1.0");
+
+        CommandRun run = verify("done", "echo \"$@\"; echo '    <failure type=\"Error\"/>' >>" + report);
+
+        assertThat(run.exitCode()).as(run.output()).isOne();
+        assertThat(log()).contains("-Dmaven.test.failure.ignore verify");
+    }
+
+    @Test
+    void a_silent_build_reports_progress_and_keeps_an_unfinished_line() throws IOException {
+        CommandRun run = verify("progress_seconds=1", "done", "printf 'one '; sleep 4; echo line");
+
+        assertThat(run.output()).contains("verify: still running (");
+        assertThat(log()).contains("\none line\n");
+    }
+
     private String log() throws IOException {
         return Files.readString(folder.resolve(LOG));
     }
@@ -125,6 +143,10 @@ class TimingReportTest {
      * {@code says}, and then runs the commands in {@code end}.
      */
     private CommandRun verify(String says, String end) throws IOException {
+        return verify("", says, end);
+    }
+
+    private CommandRun verify(String settings, String says, String end) throws IOException {
         Path report = report("deploy", "failsafe", "NewIT", "5.0");
         Path mvn = Files.writeString(
                 folder.resolve("mvn"),
@@ -136,15 +158,25 @@ class TimingReportTest {
                         "PATH", folder + ":/usr/bin:/bin",
                         "TMPDIR", temporary.toString(),
                         "JAVA_HOME", System.getProperty("java.home")),
-                List.of("setsid", "--wait", "bash", "-c", """
+                List.of(
+                        "setsid",
+                        "--wait",
+                        "bash",
+                        "-c",
+                        """
                         set -euo pipefail
                         for part in local/lib local/engine src/main/libexec/restarts local/timing; do . "$1/$part.sh"; done
                         project_root=$2
+                        eval "$3"
                         stop_engine_at_end
                         # Simulate a busy machine: the reader of the Maven output is slow to ignore signals.
                         trap() { [[ $1 ]] || sleep 0.5; builtin trap "$@"; }
                         logged_maven "quick tests" verify
-                        """, "verify", MODULE.toString(), folder.toString()));
+                        """,
+                        "verify",
+                        MODULE.toString(),
+                        folder.toString(),
+                        settings));
     }
 
     private Path report(String module, String plugin, String name, String seconds) throws IOException {

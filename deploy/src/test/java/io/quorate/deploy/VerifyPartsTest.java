@@ -66,7 +66,7 @@ class VerifyPartsTest {
         assertThat(runAll("").exitCode()).isZero();
         List<String> ran = ran();
         assertThat(ran).hasSize(PARTS).allMatch(line -> line.contains(" -o "));
-        assertThat(ran.get(0)).isEqualTo("-B -ntp -Dincluded.integration-tests=quick -o verify");
+        assertThat(ran.get(0)).isEqualTo("-B -ntp -Dincluded.integration-tests=quick -T2 -Psample -o verify");
         assertThat(ran).anyMatch(line -> line.contains(" -Dit.test=PageCostIT "));
         assertThat(ran).anyMatch(line -> line.contains(" -Dit.test=*SystemdIT "));
         assertThat(ran).anyMatch(line -> line.contains(" -Dit.test=AnsibleIT "));
@@ -182,8 +182,12 @@ class VerifyPartsTest {
         assertThat(ran())
                 .filteredOn(line -> line.endsWith(" verify"))
                 .hasSize(3)
-                .allMatch(line ->
-                        line.contains("-Dtest=None") && line.contains("-Dexcluded.integration-tests=slow,quick"));
+                .allMatch(line -> line.contains("-Dexcluded.integration-tests=slow,quick"))
+                .filteredOn(line -> !line.contains("-Dtest=None"))
+                .singleElement()
+                .asString()
+                .contains("-Dincluded.unit-tests=sampled|exhaustive")
+                .doesNotContain("-Psample");
     }
 
     @Test

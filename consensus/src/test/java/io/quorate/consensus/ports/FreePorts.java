@@ -12,13 +12,13 @@ import java.util.stream.IntStream;
 /**
  * Finds free TCP ports on the loopback interface. It picks random ports outside the ephemeral range of Linux, because a
  * port that the kernel assigned (port 0) and that was released may at any time become the source port of an outgoing
- * connection. No port is returned twice within a process, and each of up to four JVMs of a build has its own part of
+ * connection. No port is returned twice within a process, and each of up to eight JVMs of a build has its own part of
  * the range, so that tests can run in parallel.
  */
 public final class FreePorts {
     private static final int ATTEMPTS = 100;
-    private static final int PARTS = 4;
-    private static final int PART = 5_500;
+    private static final int PARTS = 8;
+    private static final int PART = 2_750;
 
     /**
      * The number of this JVM in the build. An invalid value fails the tests, because otherwise all JVMs would share one

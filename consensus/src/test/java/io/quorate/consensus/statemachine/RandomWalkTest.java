@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -44,6 +45,7 @@ class RandomWalkTest {
 
     private static final ClusterCommand END = new ClusterCommand.FinishClusterRelease(NODE_A, EPOCH, Optional.empty());
 
+    @Tag("exhaustive")
     @Test
     void whatever_is_proposed_the_invariants_hold_and_the_replicas_agree() throws CodecException {
         Set<Class<?>> applied = new HashSet<>(Set.of(RECOVERY.getClass(), END.getClass()));

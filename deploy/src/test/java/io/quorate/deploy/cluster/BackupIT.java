@@ -14,7 +14,6 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -38,7 +37,6 @@ class BackupIT {
         LocalCluster.remove(repository);
     }
 
-    @Tag("quick")
     @Test
     void one_command_restores_a_dropped_table_with_all_acknowledged_rows() throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(3, Map.of())) {

@@ -181,6 +181,7 @@ class ServerBackupsIT {
                 .run(phase -> {});
     }
 
+    @Tag("quick")
     @Test
     void a_backup_is_verified_and_restored_on_a_new_host_and_both_fail_on_an_archive_gap() throws Exception {
         a.execute("CREATE EXTENSION amcheck");

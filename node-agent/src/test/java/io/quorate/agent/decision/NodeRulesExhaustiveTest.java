@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.TestInstance.Lifecycle;
  * decisions are computed once, because computing them costs far more than checking them.
  */
 @TestInstance(Lifecycle.PER_CLASS)
+@Tag("exhaustive")
 class NodeRulesExhaustiveTest {
     /** The decisions, in the order in which {@link FactSpace} visits the facts. */
     private final List<NodeDecision> decisions = decideEverywhere();

@@ -7,11 +7,13 @@ import io.quorate.consensus.model.ClusterState;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Simulates a cluster whose servers or guards are slow. Every invariant is checked after every event. */
 @ExtendWith(SuppressAgentLogs.class)
+@Tag("sampled")
 class OverloadTest {
     private static final long SECOND = 1000 * Dice.MS;
 

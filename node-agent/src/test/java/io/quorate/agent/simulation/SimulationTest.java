@@ -3,6 +3,7 @@ package io.quorate.agent.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * {@code -Dsimulation.seed=S -Dsimulation.seeds=N} to run other seeds.
  */
 @ExtendWith(SuppressAgentLogs.class)
+@Tag("sampled")
 class SimulationTest {
     private static final int COUNT = Integer.getInteger("simulation.seeds", 50);
 
@@ -19,6 +21,7 @@ class SimulationTest {
      * Runs fixed seeds as a regression test. The first of them once violated invariants because of bugs in the agent or
      * in the simulation.
      */
+    @Tag("exhaustive")
     @Test
     void no_invariant_is_violated_with_fixed_seeds() {
         SimulationRuns runs = new SimulationRuns();

@@ -6,11 +6,13 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Simulates two clusters that follow each other in turn. {@code -Dstandby.runs} sets the number of runs, and {@code -Dsimulation.seed} replaces the fixed seeds. */
 @ExtendWith(SuppressAgentLogs.class)
+@Tag("sampled")
 class StandbyClusterSimulationTest {
     private static final int RUNS = Integer.getInteger("standby.runs", 6);
 

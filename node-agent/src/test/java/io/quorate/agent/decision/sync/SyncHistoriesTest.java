@@ -8,6 +8,7 @@ import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,6 +17,7 @@ import org.slf4j.LoggerFactory;
  * Checks acknowledged writes over random histories of an in-memory cluster. Use {@code -Dsync.seeds=N} to run more
  * histories.
  */
+@Tag("sampled")
 class SyncHistoriesTest {
     private static final Logger LOG = LoggerFactory.getLogger(SyncHistoriesTest.class);
     private static final int SEEDS = Integer.getInteger("sync.seeds", 200);
@@ -56,6 +58,7 @@ class SyncHistoriesTest {
         assertThat(epochs).isGreaterThan((long) SEEDS);
     }
 
+    @Tag("exhaustive")
     @Test
     void recording_before_applying_is_detected() {
         assertDetected(SyncHistoryRules.CORRECT
@@ -63,6 +66,7 @@ class SyncHistoriesTest {
                 .withFrequentEvent(SyncHistoriesTest::primariesDieWhileTheyChange));
     }
 
+    @Tag("exhaustive")
     @Test
     void recording_without_confirmation_is_detected() {
         assertDetected(SyncHistoryRules.CORRECT
@@ -71,6 +75,7 @@ class SyncHistoriesTest {
                 .withFrequentEvent(SyncHistoriesTest::primariesDieYoung));
     }
 
+    @Tag("exhaustive")
     @Test
     void establishing_without_confirmation_is_detected() {
         assertDetected(SyncHistoryRules.CORRECT
@@ -79,6 +84,7 @@ class SyncHistoriesTest {
                 .withFrequentEvent(SyncHistoriesTest::primariesDieYoung));
     }
 
+    @Tag("exhaustive")
     @Test
     void recording_before_the_change_is_verified_is_detected() {
         assertDetected(SyncHistoryRules.CORRECT
@@ -86,11 +92,13 @@ class SyncHistoriesTest {
                 .withFrequentEvent(SyncHistoriesTest::primariesDieWhileTheyChange));
     }
 
+    @Tag("exhaustive")
     @Test
     void dropping_all_standbys_before_it_is_recorded_is_detected() {
         assertDetected(SyncHistoryRules.CORRECT.withPlan(FaultyPlans::stopsWaitingFirst));
     }
 
+    @Tag("exhaustive")
     @Test
     void checking_only_the_target_is_detected() {
         assertDetected(SyncHistoryRules.CORRECT
@@ -98,21 +106,25 @@ class SyncHistoriesTest {
                 .withFrequentEvent(SyncHistoriesTest::primariesDieWhileTheyChange));
     }
 
+    @Tag("exhaustive")
     @Test
     void a_grant_by_replay_position_is_detected() {
         assertDetected(SyncHistoryRules.CORRECT.withPromise(SyncHistoriesTest::replayed));
     }
 
+    @Tag("exhaustive")
     @Test
     void promises_without_incarnations_are_detected() {
         assertDetected(SyncHistoryRules.CORRECT.withReplacedDirectories().withPromise(SyncHistoriesTest::asRecorded));
     }
 
+    @Tag("exhaustive")
     @Test
     void promises_of_an_earlier_election_are_detected() {
         assertDetected(SyncHistoryRules.CORRECT.withStalePromises());
     }
 
+    @Tag("exhaustive")
     @Test
     void a_record_that_is_applied_late_is_detected() {
         assertDetected(

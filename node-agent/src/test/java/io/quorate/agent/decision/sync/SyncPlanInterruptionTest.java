@@ -22,6 +22,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -34,6 +35,7 @@ class SyncPlanInterruptionTest {
     private static final Incarnation SECOND = new Incarnation("0000000000000002");
     private static final Set<NodeId> OTHER_DATA_NODES = Set.of(node(0), node(1), node(2), node(3));
 
+    @Tag("exhaustive")
     @Test
     void four_standbys_come_and_go_with_one_to_three_acknowledgements() {
         Exploration exploration = new Exploration(SyncPlan::next, wishes(4, false, 3));
@@ -42,6 +44,7 @@ class SyncPlanInterruptionTest {
         assertThat(exploration.visited).hasSizeGreaterThan(1000);
     }
 
+    @Tag("exhaustive")
     @Test
     void three_standbys_lose_their_directories_and_ask_to_leave() {
         Exploration exploration = new Exploration(SyncPlan::next, wishes(3, true, 2));
