@@ -346,10 +346,10 @@
               <configuration>
                 <exportAntProperties>true</exportAntProperties>
                 <target>
-                  <exec executable="git" dir="${basedir}/.." failifexecutionfails="false" outputproperty="git.shallow" errorproperty="git.error">
+                  <exec executable="git" dir="${maven.multiModuleProjectDirectory}" failifexecutionfails="false" outputproperty="git.shallow" errorproperty="git.error">
                     <arg line="--git-dir=.git rev-parse --is-shallow-repository" />
                   </exec>
-                  <exec executable="git" dir="${basedir}/.." failifexecutionfails="false" outputproperty="git.commits" errorproperty="git.error">
+                  <exec executable="git" dir="${maven.multiModuleProjectDirectory}" failifexecutionfails="false" outputproperty="git.commits" errorproperty="git.error">
                     <arg line="--git-dir=.git rev-list --count HEAD" />
                   </exec>
                   <loadresource property="quorate.series">
