@@ -47,6 +47,9 @@ public sealed interface ClusterCommand {
     /** The first format version that supports sites, cascading standbys and non-voting replicas. */
     int SITES_FORMAT = 9;
 
+    /** The first format in which a member can get a new Raft identity and keep its data. */
+    int REPAIR_FORMAT = 11;
+
     <R> R accept(CommandHandler<R> handler);
 
     /**

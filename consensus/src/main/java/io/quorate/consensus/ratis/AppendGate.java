@@ -1,59 +1,131 @@
 package io.quorate.consensus.ratis;
 
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.Predicate;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.grpc.GrpcUtil;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.thirdparty.io.grpc.Context;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
+import org.apache.ratis.thirdparty.io.grpc.stub.ServerCalls;
+import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
+import org.jspecify.annotations.Nullable;
 
-/**
- * Passes requests with log entries to Ratis one at a time. A leader that reconnects can have two streams to a follower,
- * and Ratis fails if both append at once. Heartbeats do not wait.
- *
- * <p>Ratis also acknowledges a repeated request at once, even if its entries are only in memory. Such a request
- * therefore waits here until they are flushed.
- */
+/** Connects the gRPC calls of other voters to {@link FollowerRequests}. It refuses all calls until the server has started. */
 final class AppendGate implements ServerInterceptor {
-    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+    private volatile @Nullable FollowerRequests opened;
 
-    private final Object appending = new Object();
-    private final Predicate<LogEntryProto> awaitsFlush;
-
-    AppendGate(Predicate<LogEntryProto> awaitsFlush) {
-        this.awaitsFlush = awaitsFlush;
+    void open(FollowerRequests requests) {
+        opened = requests;
     }
 
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        FollowerRequests requests = opened;
+        if (requests == null) {
+            call.close(Status.UNAVAILABLE.withDescription("the Raft server is starting"), new Metadata());
+            return new ServerCall.Listener<>() {};
+        }
+        // The streaming methods are those for entries and for snapshots.
+        if (call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.BIDI_STREAMING) {
+            return ServerCalls.<Q, A>asyncBidiStreamingCall(replies -> new LeaderStream<>(requests, replies))
+                    .startCall(call, headers);
+        }
         return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+            private boolean isPreVote;
+
             @Override
             public void onMessage(Q request) {
-                pass(request, () -> super.onMessage(request));
+                isPreVote = request instanceof RequestVoteRequestProto vote && vote.getPreVote();
+                super.onMessage(request);
+            }
+
+            /** Runs the handler of a call with a single request. */
+            @Override
+            public void onHalfClose() {
+                try {
+                    if (isPreVote) {
+                        requests.requireQualified();
+                        super.onHalfClose();
+                    } else {
+                        requests.elect(super::onHalfClose);
+                    }
+                } catch (IOException e) {
+                    call.close(Status.ABORTED.withDescription(e.getMessage()), new Metadata());
+                }
             }
         };
     }
 
-    /** Runs the handler of the request, unless its call is cancelled while it waits for a flush. */
-    void pass(Object request, Runnable handler) {
-        if (!(request instanceof AppendEntriesRequestProto append) || append.getEntriesCount() == 0) {
-            handler.run();
-            return;
+    /** Answers one stream of a leader, until a request fails. */
+    private static final class LeaderStream<Q, A> implements StreamObserver<Q> {
+        private final FollowerRequests requests;
+        private final StreamObserver<A> replies;
+        private CompletableFuture<?> answered = CompletableFuture.completedFuture(null);
+        private volatile boolean isClosed;
+
+        LeaderStream(FollowerRequests requests, StreamObserver<A> replies) {
+            this.requests = requests;
+            this.replies = replies;
+            // Without a handler, a reply to a leader that has disconnected would throw an exception.
+            ((ServerCallStreamObserver<A>) replies).setOnCancelHandler(() -> {});
         }
-        synchronized (appending) {
-            while (awaitsFlush.test(append.getEntries(append.getEntriesCount() - 1))) {
-                if (Context.current().isCancelled()) {
-                    return;
-                }
-                LockSupport.parkNanos(POLL_NANOS);
+
+        @Override
+        public void onNext(Q request) {
+            if (isClosed) {
+                return;
             }
-            handler.run();
+            CompletableFuture<?> reply = handle(request);
+            boolean isHeartbeat = request instanceof AppendEntriesRequestProto append && append.getEntriesCount() == 0;
+            CompletableFuture<?> due = isHeartbeat ? reply : answered.thenCompose(earlier -> reply);
+            answered = CompletableFuture.allOf(
+                    answered, due.whenComplete((value, failure) -> send(request, value, failure)));
+        }
+
+        private CompletableFuture<?> handle(Q request) {
+            try {
+                return request instanceof AppendEntriesRequestProto append
+                        ? requests.append(append)
+                        : requests.install((InstallSnapshotRequestProto) request);
+            } catch (IOException | RuntimeException e) {
+                return CompletableFuture.failedFuture(e);
+            }
+        }
+
+        @SuppressWarnings("unchecked")
+        private synchronized void send(Q request, Object reply, @Nullable Throwable failure) {
+            if (isClosed) {
+                return;
+            }
+            if (failure == null) {
+                replies.onNext((A) reply);
+                return;
+            }
+            isClosed = true;
+            replies.onError(
+                    request instanceof AppendEntriesRequestProto append
+                            ? GrpcUtil.wrapException(
+                                    failure, append.getServerRequest().getCallId(), append.getEntriesCount() == 0)
+                            : GrpcUtil.wrapException(failure));
+        }
+
+        @Override
+        public void onError(Throwable cancelled) {
+            isClosed = true;
+        }
+
+        @Override
+        public void onCompleted() {
+            answered = answered.thenRun(replies::onCompleted);
         }
     }
 }

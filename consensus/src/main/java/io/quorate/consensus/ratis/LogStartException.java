@@ -10,8 +10,15 @@ public final class LogStartException extends Exception {
     @Serial
     private static final long serialVersionUID = 1L;
 
+    private final boolean needsRepair;
+
     LogStartException(String message) {
+        this(message, LogCondition.INTACT);
+    }
+
+    LogStartException(String message, LogCondition condition) {
         super(message);
+        this.needsRepair = condition != LogCondition.INTACT;
     }
 
     /**
@@ -20,5 +27,11 @@ public final class LogStartException extends Exception {
      */
     public LogStartException(String message, Throwable cause) {
         super(message, cause);
+        this.needsRepair = false;
+    }
+
+    /** Returns true if this Raft identity can never start again, and false if the cause may be temporary. */
+    public boolean needsRepair() {
+        return needsRepair;
     }
 }

@@ -42,11 +42,15 @@ final class LogStateMachine extends BaseStateMachine {
     private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
     private final Replica replica;
     private final StoredFormat format;
+    private final MarkerWriter marker;
+    private final MarkedEntries marked = new MarkedEntries();
     private final LogEvents events;
+    private volatile long lastConfiguration = RaftLog.INVALID_LOG_INDEX;
     /** The directory in which Ratis stores a snapshot that it receives from the leader. */
     private volatile @Nullable Path received;
 
-    LogStateMachine(Replica replica, StoredFormat format, LogEvents events) {
+    LogStateMachine(Replica replica, StoredFormat format, MarkerWriter marker, LogEvents events) {
+        this.marker = marker;
         this.replica = replica;
         this.format = format;
         this.events = events;
@@ -65,9 +69,6 @@ final class LogStateMachine extends BaseStateMachine {
                                     .toPath());
                             storage.init(raftStorage);
                             load();
-                            ObsoleteSegments.remove(
-                                    raftStorage.getStorageDir().getCurrentDir().toPath(),
-                                    getLastAppliedTermIndex().getIndex());
                         },
                         IOException.class);
     }
@@ -86,6 +87,7 @@ final class LogStateMachine extends BaseStateMachine {
     public synchronized void pause() {
         Path arrived = Objects.requireNonNull(received, "initialised");
         try {
+            refuseOtherHistory(arrived);
             format.raise(arrived);
             SnapshotFile.forceAll(arrived);
         } catch (IOException e) {
@@ -96,6 +98,20 @@ final class LogStateMachine extends BaseStateMachine {
         if (getLifeCycleState() != LifeCycle.State.PAUSED) {
             getLifeCycle().transition(LifeCycle.State.PAUSING);
             getLifeCycle().transition(LifeCycle.State.PAUSED);
+        }
+    }
+
+    /** Keeps a snapshot of another history from replacing the only record of what this node has applied. */
+    private void refuseOtherHistory(Path arrived) throws IOException {
+        AppliedState own = replica.applied();
+        for (Path file : SnapshotFile.findComplete(arrived)) {
+            AppliedState leaders = SnapshotFile.read(file).applied();
+            if (leaders.index() >= own.index() && Contradictions.between(own.state(), leaders.state())) {
+                String reason = "the leader's snapshot at entry " + leaders.index()
+                        + " lacks events that this node has applied up to entry " + own.index();
+                marker.disqualify(LogCondition.CONTRADICTED, reason);
+                throw new IOException(reason);
+            }
         }
     }
 
@@ -125,6 +141,7 @@ final class LogStateMachine extends BaseStateMachine {
         MD5Hash checksum = SnapshotFile.write(file.toPath(), applied, readers);
         storage.updateLatestSnapshot(new SingleFileSnapshotInfo(new FileInfo(file.toPath(), checksum), last));
         format.stored(readers);
+        marker.snapshotStored(last.getIndex());
         return last.getIndex();
     }
 
@@ -170,10 +187,28 @@ final class LogStateMachine extends BaseStateMachine {
     @Override
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
         RaftProtos.LogEntryProto entry = transaction.getLogEntry();
+        // A follower has marked the entry already. The leader does so here, before the command has any effect on it.
+        if (marked.includes(entry)) {
+            marker.raise(TermIndex.valueOf(entry));
+        }
         byte[] command = entry.getStateMachineLogEntry().getLogData().toByteArray();
         byte[] reply = replica.apply(entry.getIndex(), command);
         updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
         return CompletableFuture.completedFuture(Message.valueOf(ByteString.copyFrom(reply)));
+    }
+
+    /** Notes the index only, because Ratis also reports the voters that arrive with a snapshot, before their log entry. */
+    @Override
+    public void notifyConfigurationChanged(long term, long index, RaftProtos.RaftConfigurationProto voters) {
+        lastConfiguration = index;
+    }
+
+    @Override
+    public void notifyTermIndexUpdated(long term, long index) {
+        if (index == lastConfiguration) {
+            marker.raise(TermIndex.valueOf(term, index));
+        }
+        super.notifyTermIndexUpdated(term, index);
     }
 
     @Override

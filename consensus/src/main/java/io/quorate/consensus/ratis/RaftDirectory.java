@@ -5,8 +5,10 @@ import java.io.Reader;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardCopyOption;
@@ -22,7 +24,7 @@ import java.util.stream.Stream;
 
 /**
  * Inspects the files that Raft stores on disk, and is safe to use while the Raft log is running. Only {@link #initialize},
- * {@link #beforeRun}, {@link #retireOthers} and {@link #retireAfterMove} modify anything.
+ * {@link #beforeRun}, and the methods that retire a log modify anything.
  *
  * @param path the directory given by {@link RatisSettings#directory}
  * @param cluster the name of the cluster that the directory should belong to
@@ -35,6 +37,9 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
 
     /** The subdirectory of {@link #path} to which {@link #retireAfterMove} moves the Raft log. */
     private static final String BEFORE_MOVE = "before-move";
+
+    /** The subdirectory of {@link #path} that retains damaged Raft logs. */
+    public static final String DAMAGED = "damaged";
 
     private static final String LOST_AND_FOUND = "lost+found";
     static final String LOCK = "in_use.lock";
@@ -134,6 +139,7 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
                 String name = String.valueOf(visited.getFileName());
                 boolean isSkipped = (skipped.contains(name)
                                 || name.equals(BEFORE_MOVE)
+                                || name.equals(DAMAGED)
                                 || name.equals(RaftStorageInitializer.UNFINISHED))
                         && !visited.equals(directory);
                 return isSkipped || unusedGroup.matches(visited)
@@ -160,7 +166,12 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
      * @throws LogStartException if the log cannot be read
      */
     public StoredLog read() throws LogStartException {
-        return StoredLogReader.read(groupDirectory());
+        return StoredLogReader.read(groupDirectory(), false);
+    }
+
+    /** Works like {@link #read} for a damaged log. It uses the latest intact snapshot, and stops at a missing entry. */
+    public StoredLog readIntactPart() throws LogStartException {
+        return StoredLogReader.read(groupDirectory(), true);
     }
 
     /**
@@ -249,10 +260,19 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
      * @param incarnation the Raft incarnation to which the log belongs
      */
     public void retireAfterMove(int incarnation) throws IOException {
+        retire(BEFORE_MOVE, incarnation);
+    }
+
+    /** Works like {@link #retireAfterMove} for a damaged log, which is retained in {@link #DAMAGED}. */
+    public void retireDamaged(int incarnation) throws IOException {
+        retire(DAMAGED, incarnation);
+    }
+
+    private void retire(String subdirectory, int incarnation) throws IOException {
         if (Files.notExists(groupDirectory())) {
             return;
         }
-        Path retired = Files.createDirectories(path.resolve(BEFORE_MOVE));
+        Path retired = Files.createDirectories(path.resolve(subdirectory));
         Files.move(
                 groupDirectory(),
                 retired.resolve(groupDirectory().getFileName() + "." + incarnation),
@@ -270,9 +290,9 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
     void check() throws LogStartException {
         refuseOtherClusters();
         if (entries(groupDirectory().resolve(LOG)).isEmpty()) {
-            throw damaged("there is no Raft log in \"" + groupDirectory() + "\"");
+            throw new LogStartException("there is no Raft log in \"" + groupDirectory() + "\"");
         }
-        checkMetadata(metadata());
+        long unused = storedTerm();
     }
 
     private Path metadata() {
@@ -295,23 +315,23 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
         return path.resolve("removed");
     }
 
-    private void checkMetadata(Path file) throws LogStartException {
+    /** Returns the term in the metadata file, and checks that the file also has the vote. */
+    long storedTerm() throws LogStartException {
+        String problem = "Raft metadata file \"" + metadata() + "\" contains no term and vote";
         Properties properties = new Properties();
-        try (Reader reader = Files.newBufferedReader(file)) {
+        try (Reader reader = Files.newBufferedReader(metadata())) {
             properties.load(reader);
-        } catch (IOException | IllegalArgumentException e) {
-            throw damaged("could not read Raft metadata file \"" + file + "\": " + e);
+            // Ratis renames an empty file into place when the disk is full while it records a term or a vote.
+            if (!properties.keySet().containsAll(METADATA_KEYS)) {
+                throw new LogStartException(problem + ", which a full disk can cause", LogCondition.DAMAGED);
+            }
+            return Long.parseLong(properties.getProperty("term"));
+        } catch (NoSuchFileException | CharacterCodingException | IllegalArgumentException e) {
+            throw new LogStartException(
+                    "could not read Raft metadata file \"" + metadata() + "\": " + e, LogCondition.DAMAGED);
+        } catch (IOException e) {
+            throw new LogStartException("could not read Raft metadata file \"" + metadata() + "\": " + e, e);
         }
-        // Ratis renames an empty file into place when the disk is full while it records a term or a vote.
-        if (!properties.keySet().containsAll(METADATA_KEYS)) {
-            throw damaged("Raft metadata file \"" + file + "\" contains no term and vote, which a full disk can cause");
-        }
-    }
-
-    private LogStartException damaged(String found) {
-        return new LogStartException(found
-                + ". Do not repair the directory manually: this node has lost the record of its Raft votes. Move all files out of \""
-                + path + "\" and have the node rejoin the cluster with a new Raft incarnation");
     }
 
     private void refuseOtherClusters() throws LogStartException {

@@ -15,14 +15,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.proto.RaftProtos;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.LeaderElectionManagementRequest;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
@@ -37,7 +38,6 @@ import org.apache.ratis.protocol.exceptions.LeaderSteppingDownException;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.StateMachine;
@@ -80,16 +80,21 @@ final class RaftNode implements AutoCloseable {
      *
      * @param network an additional customizer for the gRPC transport, applied on top of {@link PeerServiceOnly}
      */
-    static RaftNode start(RatisSettings settings, StateMachine stateMachine, GrpcServices.Customizer network)
+    static RaftNode start(
+            RatisSettings settings,
+            StateMachine stateMachine,
+            Function<RaftServer.Division, FollowerRequests> requests,
+            GrpcServices.Customizer network)
             throws LogStartException {
-        settings.raftDirectory().beforeRun();
         ProcessExit.disableInRatis();
         VoterResolver.install();
         RaftGroupId group = RaftNames.group(settings.cluster(), settings.recovery());
         RaftServer server = null;
         try {
-            server = build(settings, group, stateMachine, network);
+            AppendGate appends = new AppendGate();
+            server = build(settings, group, stateMachine, appends, network);
             server.start();
+            appends.open(requests.apply(server.getDivision(group)));
             return new RaftNode(
                     server,
                     server.getDivision(group),
@@ -108,13 +113,15 @@ final class RaftNode implements AutoCloseable {
     }
 
     private static RaftServer build(
-            RatisSettings settings, RaftGroupId group, StateMachine stateMachine, GrpcServices.Customizer network)
+            RatisSettings settings,
+            RaftGroupId group,
+            StateMachine stateMachine,
+            AppendGate appends,
+            GrpcServices.Customizer network)
             throws IOException {
         RaftPeer[] peers = settings.voters().stream().map(RaftNames::peer).toArray(RaftPeer[]::new);
         RaftPeerId self = RaftNames.peerId(settings.self(), settings.incarnation());
         PeerServiceOnly peersOnly = new PeerServiceOnly(self);
-        CompletableFuture<RaftServer> built = new CompletableFuture<>();
-        AppendGate appends = new AppendGate(entry -> awaitsFlush(built.join(), group, entry));
         Parameters parameters = new Parameters();
         GrpcServices.Customizer portGate = (builder, types) -> builder;
         if (settings.tls().isPresent()) {
@@ -130,7 +137,7 @@ final class RaftNode implements AutoCloseable {
                 (builder, types) -> network.customize(
                         effectivePortGate.customize(peersOnly.customize(builder.intercept(appends), types), types),
                         types));
-        RaftServer server = RaftServer.newBuilder()
+        return RaftServer.newBuilder()
                 .setServerId(self)
                 .setGroup(RaftGroup.valueOf(group, peers))
                 // The builder's default option would wipe the directory.
@@ -139,23 +146,12 @@ final class RaftNode implements AutoCloseable {
                 .setParameters(parameters)
                 .setStateMachine(stateMachine)
                 .build();
-        built.complete(server);
-        return server;
     }
 
-    /** Returns true if a running server has the entry only in memory. A server that is still starting may not have opened its log. */
-    private static boolean awaitsFlush(RaftServer server, RaftGroupId group, LogEntryProto entry) {
-        RaftServer.Division division;
-        try {
-            division = server.getDivision(group);
-        } catch (IOException notStarted) {
-            return false;
-        }
-        if (division.getInfo().getLifeCycleState() != LifeCycle.State.RUNNING) {
-            return false;
-        }
-        RaftLog log = division.getRaftLog();
-        return log.getFlushIndex() < entry.getIndex() && log.contains(TermIndex.valueOf(entry));
+    /** Stops this node from starting elections, in which it would vote for itself. */
+    void stopElections() {
+        var unused = server.leaderElectionManagementAsync(
+                LeaderElectionManagementRequest.newPause(client, server.getId(), group, lastCall.incrementAndGet()));
     }
 
     Leadership leadership() {

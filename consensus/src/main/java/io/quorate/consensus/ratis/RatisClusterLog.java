@@ -38,6 +38,7 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
     private final StallWatch stall = new StallWatch();
     private final LogListener listener;
     private final StoredFormat storedFormat = new StoredFormat();
+    private final MarkerWriter marker;
     private final Replica replica;
     private final RaftNode node;
     private final LeaderDuties leaderDuties;
@@ -47,9 +48,15 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
 
     private RatisClusterLog(RatisSettings settings, GrpcServices.Customizer network) throws LogStartException {
         LogEvents events = new Events();
+        marker = new MarkerWriter(
+                settings.marker(), settings.raftDirectory().groupDirectory(), StoredLogCheck.prepare(settings), events);
         replica = new Replica(events);
         listener = new LogListener(replica::applied, this::leadership, this::watch, this::died);
-        node = RaftNode.start(settings, new LogStateMachine(replica, storedFormat, events), network);
+        node = RaftNode.start(
+                settings,
+                new LogStateMachine(replica, storedFormat, marker, events),
+                division -> new FollowerRequests(division, marker, events, this::canRepair),
+                network);
         leaderDuties = new LeaderDuties(node, submissions, settings.tuning());
         voterChanges = new VoterChanges(node);
         formatSnapshots = new FormatSnapshots(node, submissions, storedFormat);
@@ -176,7 +183,15 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
         }
     }
 
+    private boolean canRepair() {
+        return replica.applied().state().formatVersion() >= ClusterCommand.REPAIR_FORMAT;
+    }
+
     private void watch() {
+        if (marker.isDisqualified()) {
+            node.stopElections();
+            return;
+        }
         long now = System.nanoTime();
         leaderDuties.poll(now, replica.applied().index());
         voterChanges.poll(now, replica::applied);

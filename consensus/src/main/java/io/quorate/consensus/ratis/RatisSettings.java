@@ -19,6 +19,7 @@ import java.util.Set;
  *     bootstrap
  * @param incarnation the number of this node's Raft identity, starting at 1
  * @param directory the directory for this node's Raft log and snapshots, which must not be shared
+ * @param marker the file of the {@link LogMarker}, which must be outside that directory
  * @param listenHost the address on which to listen for the other voters
  * @param voters the initial voters, including this node; empty for a node that is added to a running group. Once the
  *     directory contains a group, the stored voters take precedence.
@@ -30,6 +31,7 @@ public record RatisSettings(
         NodeId self,
         int incarnation,
         Path directory,
+        Path marker,
         String listenHost,
         int listenPort,
         List<RaftVoter> voters,
@@ -65,6 +67,7 @@ public record RatisSettings(
                 self,
                 incarnation,
                 directory,
+                directory.resolveSibling(directory.getFileName() + ".marker"),
                 listenHost,
                 listenPort,
                 voters,
@@ -74,17 +77,52 @@ public record RatisSettings(
 
     public RatisSettings withTuning(RaftTuning newTuning) {
         return new RatisSettings(
-                cluster, recovery, self, incarnation, directory, listenHost, listenPort, voters, newTuning, tls);
+                cluster,
+                recovery,
+                self,
+                incarnation,
+                directory,
+                marker,
+                listenHost,
+                listenPort,
+                voters,
+                newTuning,
+                tls);
     }
 
     public RatisSettings withRecovery(String newRecovery) {
         return new RatisSettings(
-                cluster, newRecovery, self, incarnation, directory, listenHost, listenPort, voters, tuning, tls);
+                cluster,
+                newRecovery,
+                self,
+                incarnation,
+                directory,
+                marker,
+                listenHost,
+                listenPort,
+                voters,
+                tuning,
+                tls);
+    }
+
+    public RatisSettings withMarker(Path file) {
+        return new RatisSettings(
+                cluster, recovery, self, incarnation, directory, file, listenHost, listenPort, voters, tuning, tls);
     }
 
     public RatisSettings withTls(Optional<PeerTls> newTls) {
         return new RatisSettings(
-                cluster, recovery, self, incarnation, directory, listenHost, listenPort, voters, tuning, newTls);
+                cluster,
+                recovery,
+                self,
+                incarnation,
+                directory,
+                marker,
+                listenHost,
+                listenPort,
+                voters,
+                tuning,
+                newTls);
     }
 
     /** Returns a view of the Raft directory, for checks before and after the server starts. */

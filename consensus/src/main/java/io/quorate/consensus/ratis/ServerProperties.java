@@ -75,7 +75,7 @@ final class ServerProperties {
         RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, true);
         // By default, a follower chains each append to the previous one. Concurrent requests can enter that chain in
         // the wrong order, and after one failure every later append fails too, until the agent is restarted.
-        // AppendGate orders the requests instead.
+        // FollowerRequests orders the requests instead.
         RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
     }
 

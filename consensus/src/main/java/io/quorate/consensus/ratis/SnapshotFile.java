@@ -6,10 +6,12 @@ import io.quorate.consensus.log.AppliedState;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -61,11 +63,15 @@ final class SnapshotFile {
      */
     static Content read(Path file) throws IOException {
         byte[] content = Files.readAllBytes(file);
-        MD5Hash expected = MD5FileUtil.readStoredMd5ForFile(file.toFile());
-        MD5Hash found = MD5Hash.newInstance(MD5FileUtil.newMD5().digest(content));
-        if (!found.equals(expected)) {
-            throw new IOException(
-                    "Raft snapshot \"" + file + "\" is corrupt: its checksum is " + found + ", expected " + expected);
+        Path digest = MD5FileUtil.getDigestFileForFile(file.toFile()).toPath();
+        String found = HexFormat.of().formatHex(MD5FileUtil.newMD5().digest(content));
+        // The file has the format of md5sum. Ratis's own parser does not distinguish damage from an I/O error.
+        if (Files.notExists(digest)
+                || !Files.readString(digest, StandardCharsets.ISO_8859_1)
+                        .strip()
+                        .matches(found + " [ *]\\p{Graph}+")) {
+            throw new DamagedFileException("Raft snapshot \"" + file + "\" is corrupt: its checksum is " + found
+                    + ", which \"" + digest.getFileName() + "\" does not confirm");
         }
         try {
             return decode(content);

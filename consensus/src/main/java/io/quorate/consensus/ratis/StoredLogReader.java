@@ -5,13 +5,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.Optional;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
@@ -26,46 +29,66 @@ final class StoredLogReader {
     private static final SizeInBytes LARGEST_ENTRY = SizeInBytes.valueOf("64MB");
 
     private final Replica replica = new Replica(new OfflineEvents());
+    private final boolean skipsDamage;
     private long term;
     private long index;
     private long appliedIndex = RaftLog.INVALID_LOG_INDEX;
 
-    private StoredLogReader() {}
+    private StoredLogReader(boolean skipsDamage) {
+        this.skipsDamage = skipsDamage;
+    }
 
-    static StoredLog read(Path groupDirectory) throws LogStartException {
+    static StoredLog read(Path groupDirectory, boolean skipsDamage) throws LogStartException {
         try {
-            StoredLogReader reader = new StoredLogReader();
-            reader.readSnapshot(groupDirectory.resolve("sm"));
-            reader.readSegments(groupDirectory.resolve("current"));
+            StoredLogReader reader = new StoredLogReader(skipsDamage);
+            reader.readSnapshot(groupDirectory);
+            reader.readSegments(groupDirectory);
             return new StoredLog(reader.term, reader.index, reader.replica.applied());
         } catch (IOException | RuntimeException e) {
             throw new LogStartException("could not read the Raft log in \"" + groupDirectory + "\": " + e, e);
         }
     }
 
-    private void readSnapshot(Path directory) throws IOException {
-        Optional<Matcher> latest = list(directory).stream()
-                .map(file -> SNAPSHOT.matcher(String.valueOf(file.getFileName())))
-                .filter(Matcher::matches)
-                .max(Comparator.<Matcher>comparingLong(name -> Long.parseLong(name.group(1)))
-                        .thenComparingLong(name -> Long.parseLong(name.group(2))));
-        if (latest.isEmpty()) {
-            return;
+    /** Returns the snapshot files of a group by their last entries. */
+    static NavigableMap<TermIndex, Path> snapshots(Path group) throws IOException {
+        NavigableMap<TermIndex, Path> snapshots = new TreeMap<>();
+        for (Path file : list(group.resolve(RaftDirectory.SNAPSHOTS))) {
+            Matcher name = SNAPSHOT.matcher(String.valueOf(file.getFileName()));
+            if (name.matches()) {
+                snapshots.put(TermIndex.valueOf(Long.parseLong(name.group(1)), Long.parseLong(name.group(2))), file);
+            }
         }
-        replica.restore(
-                SnapshotFile.read(directory.resolve(latest.get().group())).applied());
-        term = Long.parseLong(latest.get().group(1));
-        index = Long.parseLong(latest.get().group(2));
-        appliedIndex = index;
+        return snapshots;
     }
 
-    private void readSegments(Path directory) throws IOException {
-        List<LogSegmentPath> segments = list(directory).stream()
+    /** Returns the segments of a group in the order of the log. */
+    static List<LogSegmentPath> segments(Path group) throws IOException {
+        return list(group.resolve(RaftDirectory.LOG)).stream()
                 .map(LogSegmentPath::matchLogSegment)
                 .filter(Objects::nonNull)
                 .sorted(Comparator.comparing(LogSegmentPath::getStartEnd))
                 .toList();
-        for (LogSegmentPath segment : segments) {
+    }
+
+    private void readSnapshot(Path group) throws IOException {
+        for (Map.Entry<TermIndex, Path> snapshot :
+                snapshots(group).descendingMap().entrySet()) {
+            try {
+                replica.restore(SnapshotFile.read(snapshot.getValue()).applied());
+                term = snapshot.getKey().getTerm();
+                index = snapshot.getKey().getIndex();
+                appliedIndex = index;
+                return;
+            } catch (DamagedFileException e) {
+                if (!skipsDamage) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private void readSegments(Path group) throws IOException {
+        for (LogSegmentPath segment : segments(group)) {
             // A crash can leave an incomplete entry at the end. The entries before it form the log.
             int unused = LogSegment.readSegmentFile(
                     segment.getPath().toFile(),
@@ -79,6 +102,9 @@ final class StoredLogReader {
 
     private void accept(LogEntryProto entry) {
         if (entry.getIndex() > appliedIndex + 1) {
+            if (skipsDamage) {
+                return;
+            }
             throw new IllegalStateException("Raft log entry " + (appliedIndex + 1)
                     + " is missing; the next stored entry is " + entry.getIndex());
         }

@@ -10,6 +10,7 @@ import java.io.UncheckedIOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -74,7 +75,13 @@ class LogStateMachineTest {
             }
         };
         Replica replica = new Replica(noEvents);
-        LogStateMachine machine = new LogStateMachine(replica, format, noEvents);
+        LogMarker empty = LogMarker.of(new LogMarker.Identity(UUID.randomUUID(), 1), LogCondition.INTACT);
+        MarkerWriter marker = new MarkerWriter(
+                storage.getStorageDir().getRoot().toPath().resolve("marker"),
+                storage.getStorageDir().getRoot().toPath(),
+                empty,
+                noEvents);
+        LogStateMachine machine = new LogStateMachine(replica, format, marker, noEvents);
         machine.initialize(named(), RaftGroupId.randomId(), storage);
         replica.restore(APPLIED);
         machine.notifyTermIndexUpdated(1, APPLIED.index());

@@ -77,7 +77,7 @@ class RaftDirectoryTest {
                 .isInstanceOf(LogStartException.class)
                 .hasMessageContaining("raft-meta")
                 .hasMessageContaining("full disk")
-                .hasMessageContaining("new Raft incarnation");
+                .matches(e -> ((LogStartException) e).needsRepair());
         assertThat(RaftDirectory.isEmpty(directory.path())).isFalse();
         assertThat(directory.groupDirectory().resolve("current/raft-meta")).isEmptyFile();
     }

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.log.AppliedState;
 import io.quorate.consensus.log.LogHealth;
 import io.quorate.consensus.log.ProposalOutcome;
@@ -19,8 +20,10 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -91,14 +94,16 @@ class RatisStorageIT {
     }
 
     @Test
-    void a_log_that_was_torn_in_its_last_entry_is_completed_by_the_others() throws Exception {
-        NodeId torn = nodes.other(nodes.awaitLeader());
+    void all_nodes_start_after_their_last_entries_were_torn() throws Exception {
         long applied = nodes.apply(RENEWAL);
-        nodes.awaitEqualStates(applied);
-        nodes.stop(torn);
+        nodes.awaitEqualStates(nodes.apply(new ClusterCommand.Observe()));
+        nodes.stopAll();
+        RatisNodes.awaitClosed();
 
-        cutLastBytes(openSegment(torn), 5);
-        nodes.start(torn);
+        for (NodeId torn : NODES) {
+            appendTornEntry(openSegment(torn));
+            nodes.start(torn);
+        }
 
         nodes.awaitEqualStates(applied);
         nodes.awaitEqualStates(nodes.apply(RENEWAL));
@@ -171,6 +176,7 @@ class RatisStorageIT {
         for (NodeId node : NODES) {
             RaftDirectory directory = nodes.settings(node).raftDirectory();
             delete(directory.path());
+            Files.delete(nodes.settings(node).marker());
             directory.initialize();
         }
 
@@ -254,16 +260,9 @@ class RatisStorageIT {
         }
     }
 
-    /** Truncates the written part of a segment. The file is preallocated, so it ends with zeros. */
-    private static void cutLastBytes(Path segment, int count) throws IOException {
-        byte[] content = Files.readAllBytes(segment);
-        int end = content.length;
-        while (content[end - 1] == 0) {
-            end--;
-        }
-        try (RandomAccessFile file = new RandomAccessFile(segment.toFile(), "rw")) {
-            file.setLength(end - count);
-        }
+    /** Appends the start of an entry of 40 bytes. The file is preallocated, so a torn entry ends with zeros. */
+    private static void appendTornEntry(Path segment) throws IOException {
+        Files.write(segment, Arrays.copyOf(new byte[] {40, 8, 1, 16}, 4096), StandardOpenOption.APPEND);
     }
 
     private static void flipByte(Path segment, int position) throws IOException {
