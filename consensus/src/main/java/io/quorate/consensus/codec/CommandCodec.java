@@ -82,6 +82,10 @@ public final class CommandCodec {
             case RECORD_SYNC -> SyncCodec.fromProto(message.getRecordSync());
             case RECORD_DECISIONS -> DecisionCodec.fromProto(message.getRecordDecisions());
             case ADD_MEMBER -> addMember(message.getAddMember());
+            case REPAIR_VOTER ->
+                MemberCodec.fromProto(
+                        Fields.node("repaired member", message.getRepairVoter().getNode()),
+                        message.getRepairVoter().getDamaged());
             case REMOVE_MEMBER -> removeMember(message.getRemoveMember());
             case CHANGE_MEMBER -> MemberCodec.fromProto(message.getChangeMember());
             case CHANGE_SETTINGS -> changeSettings(message.getChangeSettings());

@@ -6,6 +6,7 @@ import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.CommandHandler;
 import io.quorate.consensus.command.DoubtLease;
 import io.quorate.consensus.command.RecordCertificate;
+import io.quorate.consensus.command.RepairVoter;
 import io.quorate.consensus.command.RevokeAccess;
 import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.command.UpdateRotation;
@@ -255,6 +256,15 @@ public final class CommandWriter implements CommandHandler<io.quorate.proto.v1.C
                         .setMember(MemberCodec.toProto(command.member()))
                         .setInPlaceOf(command.inPlaceOf().map(NodeId::name).orElse(""))
                         .setRequestedBy(command.requestedBy()))
+                .build();
+    }
+
+    @Override
+    public io.quorate.proto.v1.ClusterCommand repairVoter(RepairVoter command) {
+        return envelope()
+                .setRepairVoter(io.quorate.proto.v1.RepairVoter.newBuilder()
+                        .setNode(command.node().name())
+                        .setDamaged(MemberCodec.toProto(command)))
                 .build();
     }
 

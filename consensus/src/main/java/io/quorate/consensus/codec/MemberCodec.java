@@ -1,12 +1,14 @@
 package io.quorate.consensus.codec;
 
 import io.quorate.consensus.command.ClusterCommand;
+import io.quorate.consensus.command.RepairVoter;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.MemberKind;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Placement;
 import io.quorate.proto.v1.ChangeMember;
 import io.quorate.proto.v1.ChangeMemberRequest;
+import io.quorate.proto.v1.DamagedVoter;
 import java.util.Optional;
 
 /**
@@ -31,6 +33,10 @@ public final class MemberCodec {
                 .setSite(member.placement().site())
                 .setUpstream(member.placement().upstream().map(NodeId::name).orElse(""))
                 .setNonVoting(!member.isVoter())
+                .setJoinedRaftIncarnation(
+                        member.repair().map(Member.Repair::joined).orElse(0))
+                .setRepairedRaftIncarnation(
+                        member.repair().map(Member.Repair::replaced).orElse(0))
                 .build();
     }
 
@@ -55,7 +61,10 @@ public final class MemberCodec {
                                 Optional.of(message.getUpstream())
                                         .filter(name -> !name.isEmpty())
                                         .map(NodeId::new),
-                                !message.getNonVoting())));
+                                !message.getNonVoting()),
+                        Optional.of(new Member.Repair(
+                                        message.getJoinedRaftIncarnation(), message.getRepairedRaftIncarnation()))
+                                .filter(repair -> repair.replaced() > 0)));
     }
 
     private static io.quorate.proto.v1.MemberKind toProto(MemberKind kind) {
@@ -112,5 +121,17 @@ public final class MemberCodec {
         change = message.hasSite() ? change.withSite(message.getSite()) : change;
         change = message.hasUpstream() ? change.withUpstream(message.getUpstream()) : change;
         return message.hasMaintenance() ? change.withMaintenance(message.getMaintenance()) : change;
+    }
+
+    public static DamagedVoter toProto(RepairVoter command) {
+        return DamagedVoter.newBuilder()
+                .setRecovery(command.recovery())
+                .setRaftIncarnation(command.raftIncarnation())
+                .setRaftAddress(command.raftAddress())
+                .build();
+    }
+
+    public static RepairVoter fromProto(NodeId node, DamagedVoter message) {
+        return new RepairVoter(node, message.getRecovery(), message.getRaftIncarnation(), message.getRaftAddress());
     }
 }

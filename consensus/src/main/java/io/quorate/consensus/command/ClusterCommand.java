@@ -561,4 +561,7 @@ public sealed interface ClusterCommand {
             return handler.recordDecisions(this);
         }
     }
+
+    /** The command that replaces a damaged Raft identity. */
+    sealed interface Repair extends ClusterCommand permits RepairVoter {}
 }

@@ -101,4 +101,6 @@ public interface CommandHandler<R> {
     R observe(Observe command);
 
     R source(SourceCommand command);
+
+    R repairVoter(RepairVoter command);
 }

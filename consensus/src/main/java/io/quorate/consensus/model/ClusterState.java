@@ -68,7 +68,7 @@ public record ClusterState(
         List<DatabaseReplacement> replacements,
         Optional<StandbyCluster> standby) {
     /** The latest format version that this version of Quorate supports. */
-    public static final int FORMAT_VERSION = 10;
+    public static final int FORMAT_VERSION = 11;
     /** The format version in which every cluster is created. */
     public static final int FIRST_FORMAT_VERSION = 1;
 
@@ -189,7 +189,7 @@ public record ClusterState(
     public Set<NodeId> survivors() {
         return members.values().stream()
                 .filter(Member::isPromotable)
-                .filter(member -> member.raftIncarnation() == Member.FIRST_INCARNATION)
+                .filter(member -> member.joinedIncarnation() == Member.FIRST_INCARNATION)
                 .map(Member::id)
                 .collect(Collectors.toCollection(TreeSet::new));
     }

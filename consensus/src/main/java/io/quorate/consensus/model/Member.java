@@ -18,6 +18,7 @@ import java.util.stream.Stream;
  * @param isMaintenanceRequested true if an operator has requested maintenance mode, which takes effect when
  *     {@link ClusterState#isInMaintenance} returns true
  * @param moves how often the addresses of this node have changed; see {@link MoveCounts}
+ * @param repair present if the Raft identity has replaced a damaged one of the same node
  */
 public record Member(
         NodeId id,
@@ -30,7 +31,8 @@ public record Member(
         boolean mayAcknowledge,
         boolean isMaintenanceRequested,
         int moves,
-        Placement placement) {
+        Placement placement,
+        Optional<Repair> repair) {
     public static final int MAX_PRIORITY = 100;
     public static final int DEFAULT_PRIORITY = 50;
     public static final int FIRST_INCARNATION = 1;
@@ -66,7 +68,8 @@ public record Member(
                 true,
                 false,
                 0,
-                Placement.DEFAULT);
+                Placement.DEFAULT,
+                Optional.empty());
     }
 
     /**
@@ -106,7 +109,8 @@ public record Member(
                 mayAcknowledge,
                 isMaintenanceRequested,
                 moves,
-                placement);
+                placement,
+                Optional.empty());
     }
 
     public Member withPlacement(Placement next) {
@@ -121,7 +125,8 @@ public record Member(
                 mayAcknowledge,
                 isMaintenanceRequested,
                 moves,
-                next);
+                next,
+                repair);
     }
 
     /** Returns a copy of this member at other addresses, with one more move. */
@@ -137,7 +142,8 @@ public record Member(
                 mayAcknowledge,
                 isMaintenanceRequested,
                 moves + 1,
-                placement);
+                placement,
+                repair);
     }
 
     /** Returns the Raft address, the API address and, unless this is a witness, the PostgreSQL address. */
@@ -147,9 +153,42 @@ public record Member(
                 .toList();
     }
 
-    /** Returns true if this member has moved, and an agent with the given Raft incarnation is an old copy of it. */
+    /**
+     * The earlier Raft incarnations of a repaired member.
+     *
+     * @param joined the incarnation with which the member joined the Raft group
+     * @param replaced the incarnation that the latest repair has replaced
+     */
+    public record Repair(int joined, int replaced) {}
+
+    /** Returns this member with a new Raft incarnation in place of a damaged one. */
+    public Member repairedAs(int number) {
+        return new Member(
+                id,
+                kind,
+                raftAddress,
+                apiAddress,
+                postgresAddress,
+                priority,
+                number,
+                mayAcknowledge,
+                isMaintenanceRequested,
+                moves,
+                placement,
+                Optional.of(new Repair(joinedIncarnation(), raftIncarnation)));
+    }
+
+    public int joinedIncarnation() {
+        return repair.map(Repair::joined).orElse(raftIncarnation);
+    }
+
+    public boolean isRepairOf(int incarnation) {
+        return repair.filter(latest -> latest.replaced() == incarnation).isPresent();
+    }
+
+    /** Returns true if this member was moved or repaired, and an agent with the given Raft incarnation is an old copy of it. */
     public boolean supersedes(int incarnation) {
-        return moves > 0 && incarnation < raftIncarnation;
+        return (moves > 0 || repair.isPresent()) && incarnation < raftIncarnation;
     }
 
     /** Returns true if a primary may use this member as a synchronous standby. */
@@ -253,7 +292,8 @@ public record Member(
                             upstream.isEmpty()
                                     ? member.placement.upstream()
                                     : upstream.filter(name -> !name.isEmpty()).map(NodeId::new),
-                            member.isVoter()));
+                            member.isVoter()),
+                    member.repair());
         }
 
         /** Returns a description of the change for the event log. */

@@ -40,6 +40,11 @@ public record LogMarker(
         return new LogMarker(identity, condition, 0, -1, -1, 0);
     }
 
+    /** Returns true if the marker is for this Raft group and node, in any incarnation. */
+    public boolean belongsTo(RaftDirectory directory, NodeId node) {
+        return identity.equals(Identity.of(directory, node, identity.incarnation()));
+    }
+
     LogMarker at(TermIndex entry) {
         return new LogMarker(identity, condition, entry.getTerm(), entry.getIndex(), snapshot, votersChecksum);
     }

@@ -265,7 +265,10 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
 
     /** Works like {@link #retireAfterMove} for a damaged log, which is retained in {@link #DAMAGED}. */
     public void retireDamaged(int incarnation) throws IOException {
-        retire(DAMAGED, incarnation);
+        // An interrupted repair has already created the next directory.
+        if (!hasNeverRun()) {
+            retire(DAMAGED, incarnation);
+        }
     }
 
     private void retire(String subdirectory, int incarnation) throws IOException {

@@ -8,6 +8,7 @@ import io.quorate.consensus.command.DoubtLease;
 import io.quorate.consensus.command.RecordCertificate;
 import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.command.Rejection.Code;
+import io.quorate.consensus.command.RepairVoter;
 import io.quorate.consensus.command.RevokeAccess;
 import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.command.Transition;
@@ -196,6 +197,11 @@ public final class ClusterStateMachine {
         @Override
         public Transition addMember(ClusterCommand.AddMember command) {
             return state.isBootstrapped() ? MemberTransitions.add(state, command) : notBootstrapped();
+        }
+
+        @Override
+        public Transition repairVoter(RepairVoter command) {
+            return state.isBootstrapped() ? MemberTransitions.repair(state, command) : notBootstrapped();
         }
 
         @Override

@@ -7,6 +7,7 @@ import io.quorate.consensus.command.ClusterCommand.FinishClusterRelease;
 import io.quorate.consensus.command.ClusterCommand.ReleaseCluster;
 import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.command.Rejection.Code;
+import io.quorate.consensus.command.RepairVoter;
 import io.quorate.consensus.command.Transition;
 import io.quorate.consensus.model.ClusterRelease;
 import io.quorate.consensus.model.ClusterState;
@@ -40,6 +41,7 @@ final class DetachTransitions {
                 || command instanceof ClusterCommand.RenewLeaseFor
                 || command instanceof ClusterCommand.ReportPromoted
                 || command instanceof ClusterCommand.RecordSync
+                || command instanceof RepairVoter
                 || command instanceof ActivatePolicy
                 || command instanceof ClusterCommand.Access
                 || command instanceof ClusterCommand.RecordDecisions

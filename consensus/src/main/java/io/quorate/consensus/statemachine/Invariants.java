@@ -102,6 +102,10 @@ public final class Invariants {
                 after.lastRaftIncarnation() == before.lastRaftIncarnation() + added.size()
                         && added.values().stream().allMatch(number -> number == after.lastRaftIncarnation()),
                 "a member does not have a new, unique Raft incarnation");
+        // A repaired member keeps its data, and with it its place in the record.
+        after.members()
+                .values()
+                .forEach(member -> member.repair().ifPresent(repair -> removed.remove(member.id(), repair.replaced())));
         removed.keySet()
                 .forEach(node -> violations.addUnless(
                         after.sync()

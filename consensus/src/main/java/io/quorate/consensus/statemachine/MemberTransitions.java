@@ -6,6 +6,7 @@ import io.quorate.consensus.command.ClusterCommand.ChangeMember;
 import io.quorate.consensus.command.ClusterCommand.RemoveMember;
 import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.command.Rejection.Code;
+import io.quorate.consensus.command.RepairVoter;
 import io.quorate.consensus.command.Transition;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Layout;
@@ -65,6 +66,23 @@ final class MemberTransitions {
                         .lastRaftIncarnation(member.raftIncarnation())
                         .sync(isMove(state, command) && member.isData() ? nextRevision(state) : state.sync())
                         .build());
+    }
+
+    /** Replaces the Raft identity of a member. The damaged identity must be the current one (UNKNOWN_MEMBER). */
+    static Transition repair(ClusterState state, RepairVoter command) {
+        int next = state.lastRaftIncarnation() + 1;
+        return command.memberIn(state)
+                .filter(member -> member.raftIncarnation() == command.raftIncarnation())
+                .map(member -> Transition.applied(with(state, member.repairedAs(next))
+                        .change()
+                        .lastRaftIncarnation(next)
+                        .build()))
+                .orElseGet(() -> Transition.rejected(
+                        state,
+                        Code.UNKNOWN_MEMBER,
+                        "the cluster has no member " + command.node() + " at " + command.raftAddress()
+                                + " with Raft incarnation " + command.raftIncarnation() + " and recovery number "
+                                + command.recovery()));
     }
 
     private static boolean isMove(ClusterState state, AddMember command) {

@@ -131,6 +131,7 @@ public final class CommandSamples {
                 new ClusterCommand.AddMember(
                         CHANGE.appliedTo(data(NODE_C)).withRaftIncarnation(2), Optional.of(NODE_C), "ops@laptop"));
         samples.put("remove", new ClusterCommand.RemoveMember(WITNESS, "ops@laptop"));
+        samples.put("repair-voter", new RepairVoter(NODE_A, 1, 2, "10.0.0.1:7400"));
         samples.put("expire", new ClusterCommand.ExpireLease(EPOCH, 5));
         samples.put("reserve", new ClusterCommand.ReserveTimeline(NODE_A, EPOCH, new Timeline(0xFFFF_FFFFL)));
         samples.put(

@@ -93,7 +93,8 @@ class VoterChangesIT {
                 false,
                 false,
                 0,
-                new Placement("", Optional.empty(), false));
+                new Placement("", Optional.empty(), false),
+                Optional.empty());
         nodes.awaitEqualStates(nodes.apply(add(replica)));
         await().atMost(RatisNodes.TIMEOUT).until(() -> nodes.log(NODE_C).isVoter(replica));
 

@@ -140,7 +140,8 @@ class LayoutTransitionsTest {
                 false,
                 false,
                 0,
-                new Placement("east", Optional.of(NODE_A), false));
+                new Placement("east", Optional.of(NODE_A), false),
+                Optional.empty());
         return new ClusterCommand.AddMember(replica, Optional.empty(), "ops");
     }
 }

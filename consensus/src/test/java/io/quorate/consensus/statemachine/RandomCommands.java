@@ -17,6 +17,7 @@ import io.quorate.consensus.command.DoubtLease;
 import io.quorate.consensus.command.Evidence;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.command.RecordCertificate;
+import io.quorate.consensus.command.RepairVoter;
 import io.quorate.consensus.command.RevokeAccess;
 import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.command.UpdateRotation;
@@ -411,5 +412,17 @@ final class RandomCommands {
 
     private <T> Optional<T> maybe(T value) {
         return random.nextInt(3) == 0 ? Optional.empty() : Optional.of(value);
+    }
+
+    /** Returns the next command of a walk in which the Raft logs of the members are often damaged. */
+    ClusterCommand withRepairs(ClusterState state) {
+        return state.latestMember(node())
+                .filter(unused -> random.nextInt(10) == 0)
+                .<ClusterCommand>map(member -> new RepairVoter(
+                        member.id(),
+                        state.recovery(),
+                        member.raftIncarnation() - random.nextInt(2),
+                        member.raftAddress()))
+                .orElseGet(() -> next(state));
     }
 }

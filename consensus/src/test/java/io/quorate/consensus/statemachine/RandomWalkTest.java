@@ -71,6 +71,7 @@ class RandomWalkTest {
         for (int i = 0; i < 3; i++) {
             walk(current, new RandomCommands(new Random(SEED + i))::withSource, "source walk " + i, applied, refused);
         }
+        walk(current, new RandomCommands(new Random(SEED))::withRepairs, "repairs", applied, refused);
         assertThat(walkFromSuspicions(applied, refused))
                 .as("grants during a suspicion")
                 .isPositive();

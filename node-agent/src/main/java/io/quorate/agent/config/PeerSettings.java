@@ -45,6 +45,7 @@ final class PeerSettings {
                 isVoter && peer.get(SYNC),
                 false,
                 0,
-                new Placement(peer.find(SITE).orElse(""), peer.find(UPSTREAM), isVoter));
+                new Placement(peer.find(SITE).orElse(""), peer.find(UPSTREAM), isVoter),
+                Optional.empty());
     }
 }

@@ -303,8 +303,9 @@ final class StatusWriter {
                                 + ", which no promotion in this cluster created: automatic elections ignore the node, and only 'clusterctl failover --to "
                                 + view.self() + "' can promote it")));
         if (!view.isCaughtUp()) {
-            problems.add(ProblemCode.RAFT_LOG_BEHIND.remark(
-                    "the Raft log has not caught up since the agent started: a majority of the voters is unreachable"));
+            problems.add(
+                    ProblemCode.RAFT_LOG_BEHIND.remark(
+                            "the Raft log has not caught up since the agent started: it is still receiving entries, or a majority of the voters is unreachable"));
         }
         return problems;
     }

@@ -36,6 +36,7 @@ import io.quorate.consensus.command.DoubtLease;
 import io.quorate.consensus.command.Evidence;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.command.RecordCertificate;
+import io.quorate.consensus.command.RepairVoter;
 import io.quorate.consensus.command.RevokeAccess;
 import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.command.UpdateRotation;
@@ -247,6 +248,11 @@ public record CommandDescription(ClusterState before, ClusterState after) implem
     public Optional<String> addMember(AddMember command) {
         return Optional.of(command.member().id() + " may join"
                 + command.inPlaceOf().map(node -> ", in place of " + node).orElse(""));
+    }
+
+    @Override
+    public Optional<String> repairVoter(RepairVoter command) {
+        return Optional.of(command.node() + " has a new Raft identity");
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.quorate.agent.decision.Wording;
 import io.quorate.agent.decision.sync.SiteSelection;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.common.ProblemCode;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.command.Promises;
 import io.quorate.consensus.model.ClusterState;
@@ -90,7 +91,7 @@ public record Loss(String site, Set<NodeId> nodes, Outcome outcome, boolean mayL
         boolean needsMajority = !state.isLeasePaused()
                 || lost.contains(primary)
                 || standbys.stream().filter(record.members()::containsKey).count() < record.copies();
-        if (needsMajority && !state.layout().hasMajority(node -> !lost.contains(node) && view.isReachable(node))) {
+        if (needsMajority && !state.layout().hasMajority(node -> !lost.contains(node) && isWorkingVoter(view, node))) {
             return new Result(Outcome.NO_QUORUM, "writes stop, because no majority of the voters is left");
         }
         if (!lost.contains(primary)) {
@@ -101,6 +102,13 @@ public record Loss(String site, Set<NodeId> nodes, Outcome outcome, boolean mayL
         return state.isLeasePaused()
                 ? new Result(Outcome.NEEDS_OPERATOR, "no standby takes over, because the cluster is paused")
                 : election(view, lost, standbys);
+    }
+
+    private static boolean isWorkingVoter(ClusterView view, NodeId node) {
+        return view.fresh(node)
+                .filter(status -> status.remarks().problems().stream()
+                        .noneMatch(problem -> problem.code() == ProblemCode.RAFT_LOG_BEHIND))
+                .isPresent();
     }
 
     private static Result election(ClusterView view, Set<NodeId> lost, List<NodeId> standbys) {

@@ -18,6 +18,7 @@ import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.SlotReport;
 import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.common.LegacyText;
+import io.quorate.common.ProblemCode;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.ClusterState;
@@ -177,7 +178,8 @@ final class SitesTest {
                 false,
                 false,
                 0,
-                new Placement("", Optional.empty(), false));
+                new Placement("", Optional.empty(), false),
+                Optional.empty());
         ClusterState recovered = QuorumRecovery.recovered(
                 ClusterStates.healthy()
                         .change()
@@ -203,6 +205,17 @@ final class SitesTest {
 
     private Set<NodeId> select(NodeId... available) {
         return new SiteSelection(cluster.state(), A).select(List.of(available));
+    }
+
+    @Test
+    void a_voter_whose_raft_log_is_behind_does_not_count_toward_a_majority() {
+        TestCluster three = TestCluster.healthy();
+        assertThat(Loss.of(three.view(), "", Set.of(C)).map(Loss::outcome)).contains(Loss.Outcome.CONTINUES);
+
+        three.reports(StatusBuilder.standby("node-b", "node-a")
+                .remarks(Remarks.of(List.of(ProblemCode.RAFT_LOG_BEHIND.remark("behind")))));
+
+        assertThat(Loss.of(three.view(), "", Set.of(C)).map(Loss::outcome)).contains(Loss.Outcome.NO_QUORUM);
     }
 
     private Loss loss(NodeId... nodes) {
