@@ -63,6 +63,14 @@ public final class QuorumRecovery {
      */
     public static ClusterState recovered(
             ClusterState last, Set<NodeId> lost, Map<NodeId, Member> moved, String requestedBy) {
+        return recovered(last, lost, Set.of(), moved, requestedBy);
+    }
+
+    /** Also accepts survivors whose Raft logs are damaged. They keep their data, but cannot help to form a majority. */
+    public static ClusterState recovered(
+            ClusterState last, Set<NodeId> lost, Set<NodeId> damaged, Map<NodeId, Member> moved, String requestedBy) {
+        Set<NodeId> absent = new TreeSet<>(lost);
+        absent.addAll(damaged);
         requireRecoverable(last);
         require(
                 moved.isEmpty() || last.formatVersion() >= ClusterCommand.RECONFIGURATION_FORMAT,
@@ -70,16 +78,21 @@ public final class QuorumRecovery {
                         + ", but the cluster uses format " + last.formatVersion()
                         + ": upgrade all agents, and run them at their old addresses first");
         moved.keySet().forEach(node -> require(!lost.contains(node), node + " cannot be both lost and moved"));
-        lost.forEach(node -> require(
+        absent.forEach(node -> require(
                 last.members().containsKey(node),
                 node + " is not a cluster member; the members are "
                         + last.members().keySet()));
         // The first election after a recovery waits for every survivor, and none can be removed before it, even with a
         // quorum.
         boolean blocksElection = !lost.isEmpty() && last.hasJustBeenRecovered();
+        boolean cannotRepair = !damaged.isEmpty() && last.formatVersion() < ClusterCommand.REPAIR_FORMAT;
         require(
-                !moved.isEmpty() || blocksElection || !last.layout().hasMajority(node -> !lost.contains(node)),
-                "the lost members " + new TreeSet<>(lost) + " are not a majority of "
+                !moved.isEmpty()
+                        || blocksElection
+                        || cannotRepair
+                        || !last.layout().hasMajority(node -> !absent.contains(node)),
+                (damaged.isEmpty() ? "the lost members " : "the lost or damaged members ") + absent
+                        + " are not a majority of "
                         + last.layout().voters()
                         + ", so the remaining members still have a quorum (a member that never joined must be listed as lost too)");
         List<Member> survivors = last.members().values().stream()
@@ -121,7 +134,10 @@ public final class QuorumRecovery {
                         last.pause().requestedBy()))
                 .switchover(Optional.empty())
                 .schedule(last.schedule().afterQuorumRecovery())
-                .vacancy(base.isFollowing() ? Optional.empty() : Optional.of(vacancy(last, epoch, lost, requestedBy)))
+                .vacancy(
+                        base.isFollowing()
+                                ? Optional.empty()
+                                : Optional.of(vacancy(last, epoch, reason(lost, damaged) + requestedBy)))
                 // The command that carries this state must fit into one Raft log entry. Keep only the count of the
                 // events, and only the current version of the settings.
                 .decisions(new DecisionLog(last.decisions().count(), List.of()))
@@ -218,7 +234,7 @@ public final class QuorumRecovery {
         return all.subList(Math.max(0, all.size() - ClusterState.MAX_HISTORY), all.size());
     }
 
-    private static Vacancy vacancy(ClusterState last, Epoch epoch, Set<NodeId> lost, String requestedBy) {
+    private static Vacancy vacancy(ClusterState last, Epoch epoch, String reason) {
         NodeId lastHolder = last.lease()
                 .map(Lease::holder)
                 .or(() -> last.vacancy().map(Vacancy::lastHolder))
@@ -226,17 +242,15 @@ public final class QuorumRecovery {
         Optional<WalPosition> position = last.lease().isPresent()
                 ? last.lease().flatMap(Lease::position)
                 : last.vacancy().flatMap(Vacancy::position);
-        return new Vacancy(
-                epoch,
-                lastHolder,
-                false,
-                position,
-                false,
-                lost.isEmpty()
-                        ? LegacyText.ADDRESSES_CHANGED_BY + requestedBy
-                        : "the quorum was recovered without " + new TreeSet<>(lost) + " by " + requestedBy,
-                Optional.empty(),
-                Optional.empty());
+        return new Vacancy(epoch, lastHolder, false, position, false, reason, Optional.empty(), Optional.empty());
+    }
+
+    private static String reason(Set<NodeId> lost, Set<NodeId> damaged) {
+        if (lost.isEmpty() && damaged.isEmpty()) {
+            return LegacyText.ADDRESSES_CHANGED_BY;
+        }
+        return "the quorum was recovered without "
+                + (lost.isEmpty() ? "the Raft logs of " + new TreeSet<>(damaged) : new TreeSet<>(lost)) + " by ";
     }
 
     private static void require(boolean holds, String otherwise) {

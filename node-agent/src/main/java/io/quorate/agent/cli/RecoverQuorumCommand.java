@@ -69,6 +69,14 @@ final class RecoverQuorumCommand implements Callable<Integer> {
     private List<String> moves = new ArrayList<>();
 
     @Option(
+            names = "--damaged",
+            split = ",",
+            paramLabel = "NODE",
+            description =
+                    "Comma-separated list of the survivors whose Raft logs are damaged. They keep their data. Cannot be combined with --order.")
+    private Set<String> damaged = new TreeSet<>();
+
+    @Option(
             names = "--confirm",
             paramLabel = "CLUSTER",
             description =
@@ -103,13 +111,16 @@ final class RecoverQuorumCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws InterruptedException {
-        if (source.order == null && source.lost.isEmpty() && moves.isEmpty()) {
+        if (source.order == null && source.lost.isEmpty() && moves.isEmpty() && damaged.isEmpty()) {
             throw new ParameterException(
-                    spec.commandLine(), "Missing required argument: specify --lost, --move or --order");
+                    spec.commandLine(), "Missing required argument: specify --lost, --damaged, --move or --order");
         }
         if (source.order != null && !moves.isEmpty()) {
             throw new ParameterException(
                     spec.commandLine(), "--move cannot be combined with --order, which already has the addresses");
+        }
+        if (source.order != null && !damaged.isEmpty()) {
+            throw new ParameterException(spec.commandLine(), "--damaged cannot be combined with --order");
         }
         PrintWriter err = spec.commandLine().getErr();
         Optional<AgentConfig> loaded = config.read(context.environment(), err).map(LoadedConfig::config);
@@ -224,10 +235,12 @@ final class RecoverQuorumCommand implements Callable<Integer> {
 
     private RecoveryOrder order(RecoveryOrders work) throws RecoveryRefusal {
         if (source.order == null) {
-            Set<NodeId> lost = nodes();
+            Set<NodeId> lost = nodes("--lost", source.lost);
             Map<NodeId, String> hosts = hosts();
             Optional<RecoveryOrder> taken = work.pendingOrder(lost, hosts);
-            return taken.isPresent() ? taken.get() : work.create(lost, hosts, "quorate-agent recover-quorum");
+            return taken.isPresent()
+                    ? taken.get()
+                    : work.create(lost, nodes("--damaged", damaged), hosts, "quorate-agent recover-quorum");
         }
         try {
             return RecoveryOrder.parse(Files.readString(source.order));
@@ -253,13 +266,13 @@ final class RecoverQuorumCommand implements Callable<Integer> {
         return hosts;
     }
 
-    private Set<NodeId> nodes() {
+    private Set<NodeId> nodes(String option, Set<String> names) {
         Set<NodeId> nodes = new TreeSet<>();
-        for (String name : source.lost) {
+        for (String name : names) {
             try {
                 nodes.add(new NodeId(name.strip()));
             } catch (IllegalArgumentException e) {
-                throw new ParameterException(spec.commandLine(), "--lost: " + e.getMessage(), e);
+                throw new ParameterException(spec.commandLine(), option + ": " + e.getMessage(), e);
             }
         }
         return nodes;

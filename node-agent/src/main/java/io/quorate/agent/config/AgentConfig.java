@@ -179,7 +179,10 @@ public record AgentConfig(
      * @param lease contains the lease deadline that the guard reads; it should be in memory (tmpfs)
      */
     public record Directories(Path state, Path raft, Path secrets, Path lease) {
-
+        /** Returns the file that records what the Raft directory must contain. */
+        public Path raftMarker() {
+            return state.resolve("raft-marker");
+        }
         /**
          * Returns the directory for this node's certificate and for the client certificate file that clusterctl uses on
          * this machine.

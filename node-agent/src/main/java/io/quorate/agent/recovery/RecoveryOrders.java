@@ -8,6 +8,8 @@ import io.quorate.consensus.log.AppliedState;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.ratis.LogCondition;
+import io.quorate.consensus.ratis.LogMarker;
 import io.quorate.consensus.ratis.LogStartException;
 import io.quorate.consensus.ratis.RaftDirectory;
 import io.quorate.consensus.ratis.StoredLog;
@@ -54,9 +56,11 @@ public final class RecoveryOrders {
     public StoredLog log() throws RecoveryRefusal {
         Optional<RecoveryOrder> before = order();
         try {
-            StoredLog stored = directory(before).read();
+            StoredLog stored = read(directory(before));
             // A Raft group that never started has no state beyond the recovery order that created it.
-            return stored.applied().state().isBootstrapped() || before.isEmpty() ? stored : logFromOrder(before.get());
+            return stored.applied().state().isBootstrapped() || before.isEmpty() || isDamaged(directory(before))
+                    ? stored
+                    : logFromOrder(before.get());
         } catch (LogStartException e) {
             throw new RecoveryRefusal(String.valueOf(e.getMessage()));
         }
@@ -69,11 +73,11 @@ public final class RecoveryOrders {
      * @throws RecoveryRefusal if no order can be created, with the reason
      */
     public RecoveryOrder create(Set<NodeId> lost, String requestedBy) throws RecoveryRefusal {
-        return create(lost, Map.of(), requestedBy);
+        return create(lost, Set.of(), Map.of(), requestedBy);
     }
 
     /** Works like {@link #create(Set, String)}, and moves survivors to the given hosts. */
-    public RecoveryOrder create(Set<NodeId> lost, Map<NodeId, String> hosts, String requestedBy)
+    public RecoveryOrder create(Set<NodeId> lost, Set<NodeId> damaged, Map<NodeId, String> hosts, String requestedBy)
             throws RecoveryRefusal {
         if (lost.contains(self)) {
             throw new RecoveryRefusal("cannot declare " + self + " lost: it is the local node");
@@ -83,7 +87,7 @@ public final class RecoveryOrders {
         require(hosts.isEmpty() || !moved.isEmpty() || !lost.isEmpty(), "the nodes already have these addresses");
         try {
             return new RecoveryOrder(new RecoverCluster(
-                    QuorumRecovery.recovered(log.applied().state(), lost, moved, requestedBy),
+                    QuorumRecovery.recovered(log.applied().state(), lost, damaged, moved, requestedBy),
                     requestedBy,
                     log.term(),
                     log.index()));
@@ -137,7 +141,8 @@ public final class RecoveryOrders {
             return Optional.empty();
         }
         try {
-            boolean hasBegun = directory(accepted).read().applied().state().isBootstrapped();
+            boolean hasBegun = isDamaged(directory(accepted))
+                    || read(directory(accepted)).applied().state().isBootstrapped();
             return hasBegun ? Optional.empty() : accepted;
         } catch (LogStartException e) {
             throw new RecoveryRefusal(String.valueOf(e.getMessage()));
@@ -207,6 +212,21 @@ public final class RecoveryOrders {
                         + order.command().logTerm() + ", index "
                         + order.command().logIndex()
                         + "): create the order on this node and apply it on the other survivors");
+    }
+
+    /** Reads what is left of a log that the agent has found to be damaged. */
+    private StoredLog read(RaftDirectory directory) throws LogStartException {
+        return isDamaged(directory) ? directory.readIntactPart() : directory.read();
+    }
+
+    private boolean isDamaged(RaftDirectory directory) throws LogStartException {
+        try {
+            return LogMarker.read(directories.raftMarker())
+                    .filter(marker -> marker.condition() == LogCondition.DAMAGED && marker.belongsTo(directory, self))
+                    .isPresent();
+        } catch (IOException e) {
+            throw new LogStartException("could not read " + directories.raftMarker() + ": " + e, e);
+        }
     }
 
     private RaftDirectory directory(Optional<RecoveryOrder> order) {

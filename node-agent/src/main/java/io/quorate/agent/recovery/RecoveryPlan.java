@@ -65,7 +65,7 @@ public record RecoveryPlan(RecoveryOrder order, NodeId self) {
         return List.of(
                 "",
                 "PostgreSQL is killed on each survivor when it receives the recovery order, and starts again with its agent.",
-                "All other nodes are treated as permanently lost. Before you confirm, note that:",
+                "Nodes that are not listed as survivors are treated as permanently lost. Before you confirm, note that:",
                 "  - Their hosts must be powered off or unreachable for all clients. Until they contact a survivor, Quorate cannot",
                 "    prevent them from accepting writes. After that, they stay fenced.",
                 "  - Commits that they acknowledged and that no survivor has are lost. The survivor with the most WAL becomes the",
