@@ -74,7 +74,7 @@ parts_by_subject() {
     prepare='ensure libfaketime' slow_part fencing FencingIT,FreezeIT,KillIT,CutIT,FalseClockIT,RenamedDirectoryIT,StoppedAgentIT,StartLockIT
     slow_part rewinds '*Rejoin*IT,DivergentWalIT,IncompleteRecordIT,LostPromotionIT,InterruptedCrashRecoveryIT'
     slow_part rebuilds '*Rebuild*IT,AbandonedStandbyIT,LargeCatchUpIT,PermanentSlotsIT,LogicalReplicationIT,RefusalIT'
-    slow_part membership BootstrapIT,InvitationIT,MembershipIT,AddressesIT,RecoverQuorumIT
+    slow_part membership BootstrapIT,InvitationIT,MembershipIT,AddressesIT,RecoverQuorumIT,RaftRepairIT
     slow_part maintenance InPlaceRestartIT,RollingRestartIT,SettingsIT,MaintenanceIT,PauseIT,ScheduleIT,StopNodeIT
     slow_part "disks and load" FullDiskIT,SlowDiskIT,RefusingPrimaryIT,LargeSwitchoverIT,LargeCatalogIT
     slow_part adoption AdoptionIT,AdoptionCheckIT,AdoptedSettingsIT,ReleaseIT,HurriedOwnerIT,StandaloneServerIT

@@ -161,7 +161,7 @@ public final class Agent implements AutoCloseable {
         this.config = source.atStart().config();
         this.local = local;
         this.raftIncarnation = bootstrap.raftIncarnation();
-        this.oldCopy = new OldCopyCheck(config.node(), raftIncarnation);
+        this.oldCopy = new OldCopyCheck(config.node(), config.self().apiAddress(), raftIncarnation);
         this.space = new RaftSpace(
                 config, bootstrap.recovery().map(RecoveryOrder::name).orElse(""));
         this.health = local.upkeep().map(ServerRepair::health);

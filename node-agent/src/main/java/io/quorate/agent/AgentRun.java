@@ -3,6 +3,9 @@ package io.quorate.agent;
 import io.quorate.agent.bootstrap.BootstrapProcess;
 import io.quorate.agent.bootstrap.BootstrapResult;
 import io.quorate.agent.bootstrap.BootstrapTiming;
+import io.quorate.agent.bootstrap.JoinRefusal;
+import io.quorate.agent.bootstrap.RaftRepair;
+import io.quorate.agent.bootstrap.WaitLogThrottle;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.ConfigSource;
@@ -21,12 +24,14 @@ import io.quorate.agent.service.ShippedLibraries;
 import io.quorate.agent.service.SocketLink;
 import io.quorate.agent.service.SystemdNotifier;
 import io.quorate.agent.transport.LocalTransport;
+import io.quorate.consensus.ratis.LogCondition;
 import io.quorate.consensus.ratis.LogStartException;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -44,7 +49,7 @@ public final class AgentRun {
 
     private static final Duration STOP_TIMEOUT = Duration.ofMinutes(2);
     private static final String SERVER_STILL_RUNNING =
-            "could not kill PostgreSQL on this node after a quorum recovery: stop the server manually";
+            "could not kill PostgreSQL on this node, which has left its Raft group: stop the server manually";
 
     private final ConfigSource source;
     private final PrintStream messages;
@@ -137,15 +142,23 @@ public final class AgentRun {
         try {
             LocalServer local = LocalServers.forAgent(config, ShippedLibraries.guardScript(), protection);
             local.startEarlyChecks();
+            RaftRepair.restoreRecord(config);
             boolean mayBootstrap = BootstrapProcess.mayBootstrap(config, isBootstrap);
             LocalTransport transport = LocalTransport.of(config, mayBootstrap);
-            BootstrapResult bootstrap = new BootstrapProcess(
-                            config,
-                            BootstrapTiming.DEFAULT.withDeadline(bootstrapTimeout),
-                            this::waitForOtherNodes,
-                            transport.connections())
-                    .run(isBootstrap);
-            return bootstrap.accept(new AfterBootstrap(local, transport));
+            BootstrapProcess process = new BootstrapProcess(
+                    config,
+                    BootstrapTiming.DEFAULT.withDeadline(bootstrapTimeout),
+                    this::waitForOtherNodes,
+                    transport.connections());
+            AfterBootstrap next = new AfterBootstrap(local, transport);
+            AgentExit exit;
+            do {
+                Optional<AgentExit> refused = next.repairLog();
+                exit = refused.isPresent()
+                        ? refused.get()
+                        : process.run(isBootstrap).accept(next);
+            } while (next.hasFoundDamage);
+            return exit;
         } catch (IdentityException e) {
             return refuse(AgentExit.PRECONDITION, String.valueOf(e.getMessage()));
         } catch (UncheckedIOException e) {
@@ -206,6 +219,7 @@ public final class AgentRun {
     private final class AfterBootstrap implements BootstrapResult.Handler<AgentExit> {
         private final LocalServer local;
         private final LocalTransport transport;
+        private boolean hasFoundDamage;
 
         AfterBootstrap(LocalServer local, LocalTransport transport) {
             this.transport = transport;
@@ -219,11 +233,53 @@ public final class AgentRun {
             }
             try {
                 return untilEnded(bootstrap);
-            } catch (LogStartException | ListenException e) {
+            } catch (LogStartException e) {
+                hasFoundDamage = e.needsRepair() && beginRepair();
+                return refuse(AgentExit.PRECONDITION, String.valueOf(e.getMessage()));
+            } catch (ListenException e) {
                 return refuse(AgentExit.PRECONDITION, String.valueOf(e.getMessage()));
             } catch (InterruptedException stopped) {
                 Thread.currentThread().interrupt();
                 return AgentExit.OK;
+            }
+        }
+
+        private boolean beginRepair() {
+            try {
+                Optional<RaftRepair> repair = RaftRepair.of(source.atStart().config());
+                if (repair.isPresent()) {
+                    repair.get().begin();
+                }
+                return repair.isPresent();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+
+        /** Blocks until no repair of the Raft log is pending, or returns the exit code if it needs an operator. */
+        Optional<AgentExit> repairLog() throws IOException, InterruptedException {
+            hasFoundDamage = false;
+            WaitLogThrottle reminder = new WaitLogThrottle(System::nanoTime);
+            for (boolean isFenced = false; ; isFenced = true) {
+                Optional<RaftRepair> repair = RaftRepair.of(source.atStart().config());
+                if (repair.isEmpty() || repair.get().condition() == LogCondition.INTACT) {
+                    return Optional.empty();
+                }
+                if (!isFenced && !fence()) {
+                    return Optional.of(refuse(AgentExit.FENCED, SERVER_STILL_RUNNING));
+                }
+                try {
+                    repair.get().finish(transport.connections());
+                } catch (JoinRefusal refusal) {
+                    String message = String.valueOf(refusal.getMessage());
+                    if (!refusal.isTransient()) {
+                        return Optional.of(refuse(AgentExit.NOT_FOUNDED, message));
+                    }
+                    if (reminder.isDue(List.of(message))) {
+                        printMessage(message);
+                    }
+                    waitForOtherNodes(Duration.ofSeconds(1));
+                }
             }
         }
 

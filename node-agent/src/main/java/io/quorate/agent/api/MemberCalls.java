@@ -190,6 +190,9 @@ final class MemberCalls {
             throw Refusals.invalid("invalid value \"" + request.getCluster() + "\" for cluster: expected \""
                     + identity.cluster() + "\", the cluster of this node");
         }
+        if (request.hasDamaged()) {
+            return VoterRepair.of(commands, request).carryOut(confirmed());
+        }
         String node = joinToken.map(token -> token.node().name()).orElse(request.getNode());
         Optional<Equipment.Builder> secrets = joinToken.map(unused -> joinProvisioner.secrets());
         return confirmed().thenApply(state -> {
@@ -283,6 +286,7 @@ final class MemberCalls {
                 .setPostgresAddress(isWitness ? "" : RequestChecks.address("postgres", message.getPostgresAddress()))
                 .setRaftIncarnation(state.lastRaftIncarnation() + 1)
                 .setMoves(moves)
+                .clearRepairedRaftIncarnation()
                 .setMaintenanceAsked(false);
         try {
             return MemberCodec.fromProto(member.build());

@@ -7,6 +7,9 @@ import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.StateFile;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -17,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.zip.CRC32C;
 
 /**
  * Reads and writes two files in the state directory: {@code founding} exists while the node tries to bootstrap or join,
@@ -28,6 +32,7 @@ final class BootstrapFiles {
             "# Written by quorate-agent. Never copy, restore or remove it: it tells a lost log from a new node.";
 
     private static final String MEMBERS = "members";
+    private static final String CHECKSUM = "checksum";
 
     private final DurableFiles writer = DurableFiles.ofAgent();
     private final Path directory;
@@ -54,6 +59,25 @@ final class BootstrapFiles {
             throw new IOException("file " + marker + " is corrupt: the bootstrap tokens are missing");
         }
         return found;
+    }
+
+    boolean hasIntactMarker() throws IOException {
+        if (Files.notExists(marker)) {
+            return false;
+        }
+        byte[] content = Files.readAllBytes(marker);
+        try {
+            return !parse(UTF_8.newDecoder().decode(ByteBuffer.wrap(content)).toString())
+                    .voterTokens()
+                    .isEmpty();
+        } catch (CharacterCodingException | IllegalArgumentException damaged) {
+            return false;
+        }
+    }
+
+    /** Adds the checksum to a marker that an older version wrote. */
+    void addChecksum(BootstrapRecord bootstrapRecord) throws IOException {
+        boolean unused = writer.writeChanged(marker, text(bootstrapRecord));
     }
 
     /** Durably writes the file with the bootstrap token. */
@@ -113,10 +137,20 @@ final class BootstrapFiles {
         writer.write(file, text);
     }
 
+    /** Puts the checksum first, so that it covers a shortened file. Older versions ignore it, and omit it when they write. */
     private static String text(BootstrapRecord bootstrapRecord) {
+        return HEADER + "\n" + CHECKSUM + "=" + checksum(bootstrapRecord) + "\n" + fields(bootstrapRecord);
+    }
+
+    private static String checksum(BootstrapRecord bootstrapRecord) {
+        CRC32C checksum = new CRC32C();
+        checksum.update(fields(bootstrapRecord).getBytes(UTF_8));
+        return Long.toHexString(checksum.getValue());
+    }
+
+    private static String fields(BootstrapRecord bootstrapRecord) {
         return String.join(
                         "\n",
-                        HEADER,
                         "cluster=" + bootstrapRecord.cluster(),
                         "node=" + bootstrapRecord.node(),
                         "word=" + bootstrapRecord.token(),
@@ -135,7 +169,7 @@ final class BootstrapFiles {
 
     private static BootstrapRecord parse(String contents) {
         Map<String, String> values = values(contents);
-        return new BootstrapRecord(
+        BootstrapRecord parsed = new BootstrapRecord(
                 value(values, "cluster"),
                 new NodeId(value(values, "node")),
                 value(values, "word"),
@@ -145,6 +179,10 @@ final class BootstrapFiles {
                 Integer.parseInt(values.getOrDefault("recovery", "0")),
                 Integer.parseInt(values.getOrDefault("raft_incarnation", "1")),
                 Long.parseLong(values.getOrDefault("founds_until", "0")));
+        if (values.containsKey(CHECKSUM) && !checksum(parsed).equals(values.get(CHECKSUM))) {
+            throw new IllegalArgumentException("its checksum does not match");
+        }
+        return parsed;
     }
 
     private static Map<String, String> values(String contents) {

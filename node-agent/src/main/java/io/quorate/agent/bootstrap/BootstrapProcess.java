@@ -11,6 +11,7 @@ import io.quorate.consensus.ratis.LogStartException;
 import io.quorate.consensus.ratis.RaftDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -188,6 +189,7 @@ public final class BootstrapProcess {
         boolean isRaftDirectoryEmpty = isLogMissing(marker.isPresent());
         BootstrapFacts facts = facts(isBootstrap, marker, isRaftDirectoryEmpty, files.readToken());
         if (marker.isPresent()) {
+            files.addChecksum(marker.get());
             files.removeToken();
         }
         if (!facts.mayBootstrap() || facts.tokenRecord().isPresent()) {
@@ -295,6 +297,8 @@ public final class BootstrapProcess {
 
         private void initialise(BootstrapRecord record) {
             try {
+                // An earlier cluster of the same name may have left it.
+                Files.deleteIfExists(config.directories().raftMarker());
                 files.writeMarker(record);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);

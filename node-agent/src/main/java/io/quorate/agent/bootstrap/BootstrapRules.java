@@ -39,7 +39,8 @@ final class BootstrapRules {
         }
         if (!facts.isRaftDirectoryEmpty()) {
             return new BootstrapDecision.Refuse(
-                    "the Raft directory contains a Raft log, but the marker file 'initialised' is missing from the state directory: the marker was lost, or the log was copied from another machine. Restore the state directory, or empty both directories and add this node as a new member");
+                    "the Raft directory contains a Raft log, but the marker file 'initialised' is missing from the state directory: the marker was lost, or the log was copied from another machine. Mount the volume of the state directory. If it is lost, move the Raft directory away, run 'clusterctl member replace "
+                            + facts.node() + "', and run the join command that it prints");
         }
         if (facts.isJoining()) {
             return facts.isBootstrap()
@@ -64,7 +65,7 @@ final class BootstrapRules {
         }
         if (facts.isRaftDirectoryEmpty()) {
             return new BootstrapDecision.Refuse(
-                    "this node is initialised, but its Raft directory is empty or has no Raft log of this cluster: the log is lost, or its volume is not mounted. If the log is lost, so is the record of the node's votes, and the node can rejoin only as a new member, never with --bootstrap. (If the cluster has never held any data, empty the state directories of all nodes and start them with --bootstrap.)");
+                    "this node is initialised, but its Raft directory is empty or has no Raft log of this cluster: the log is lost, or its volume is not mounted. Mount the volume or, if the log is lost, run 'quorate-agent repair-raft', which keeps the database; then start the agent. (If the cluster has never held any data, empty the state directories of all nodes and start them with --bootstrap.)");
         }
         return new BootstrapDecision.Start();
     }

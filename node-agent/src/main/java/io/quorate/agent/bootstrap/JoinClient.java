@@ -64,7 +64,7 @@ public final class JoinClient {
         this(JoinRequest.newBuilder().setCluster(cluster).setNode(node).build(), members, transport::dial);
     }
 
-    private JoinClient(JoinRequest request, Collection<Address> members, UnaryOperator<NettyChannelBuilder> transport) {
+    JoinClient(JoinRequest request, Collection<Address> members, UnaryOperator<NettyChannelBuilder> transport) {
         this.transport = transport;
         this.request = request;
         this.pending.addAll(members);

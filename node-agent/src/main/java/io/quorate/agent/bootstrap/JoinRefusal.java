@@ -20,7 +20,7 @@ public final class JoinRefusal extends Exception {
         this.isTransient = isTransient;
     }
 
-    boolean isTransient() {
+    public boolean isTransient() {
         return isTransient;
     }
 }

@@ -10,14 +10,14 @@ import java.util.function.LongSupplier;
  * Throttles the log messages of a wait: a message is due when there is a new reason, and otherwise once a minute. Not
  * thread-safe.
  */
-final class WaitLogThrottle {
+public final class WaitLogThrottle {
     private static final Duration INTERVAL = Duration.ofMinutes(1);
 
     private final LongSupplier nanoTime;
     private final Set<String> logged = new HashSet<>();
     private long last;
 
-    WaitLogThrottle(LongSupplier nanoTime) {
+    public WaitLogThrottle(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
         this.last = nanoTime.getAsLong();
     }
@@ -27,7 +27,7 @@ final class WaitLogThrottle {
      *
      * @param reasons all current reasons for waiting
      */
-    boolean isDue(Collection<String> reasons) {
+    public boolean isDue(Collection<String> reasons) {
         long now = nanoTime.getAsLong();
         if (now - last >= INTERVAL.toNanos()) {
             logged.clear();

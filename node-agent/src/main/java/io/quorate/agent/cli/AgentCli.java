@@ -33,7 +33,7 @@ public final class AgentCli {
             CommandGroup.of("Running a node", "run", "stop", "reload", "check", "hold-format"),
             CommandGroup.of("Creating and joining a cluster", "init", "join", "secrets", "access"),
             CommandGroup.of("Migrating to and from Quorate", "import", "adopt-check", "detach-data", "detach-copy"),
-            CommandGroup.of("Disaster recovery", "restore", "restore-copy", "recover-quorum"),
+            CommandGroup.of("Disaster recovery", "restore", "restore-copy", "repair-raft", "recover-quorum"),
             CommandGroup.of("Other commands", "version"));
 
     private final CommandLine commands;
@@ -85,6 +85,7 @@ public final class AgentCli {
                 .addSubcommand(new ImportCommand(context))
                 .addSubcommand(new CheckCommand(context))
                 .addSubcommand(new HoldFormatCommand(context))
+                .addSubcommand(new RepairRaftCommand(context))
                 .addSubcommand(new SecretsCommand())
                 .addSubcommand(new AccessCommand(context))
                 .addSubcommand(new AdoptCheckCommand(context))

@@ -13,7 +13,7 @@ public enum AgentExit {
     PRECONDITION(4, "a required resource on this machine is missing, in use or not accessible"),
     NOT_FOUNDED(
             5,
-            "the node is not initialized or is no longer a member, a bootstrap, join or recovery was refused, or the cluster was detached"),
+            "the node is not initialized or is no longer a member, a bootstrap, join or recovery was refused, a damaged file needs an operator, or the cluster was detached"),
     LOG_DEAD(6, "the agent fenced PostgreSQL and exited because the Raft log failed; restart the agent"),
     DEFECT(7, "internal error in Quorate; see the agent log for details"),
     STOPPED(8, "the whole node was stopped, by 'quorate-agent stop' or because the cluster was detached");

@@ -142,10 +142,12 @@ public final class RaftSpace implements AutoCloseable {
     /** Removes the reserves of groups that a quorum recovery has retired, and one that was left when the volumes were merged. */
     private void removeOtherReserves(Path home) throws IOException {
         List<Path> homes = new ArrayList<>(List.of(directory.groupDirectory()));
-        Path retired = directory.path().resolve(RaftDirectory.RETIRED);
-        if (Files.isDirectory(retired)) {
-            try (Stream<Path> groups = Files.list(retired)) {
-                groups.filter(Files::isDirectory).forEach(homes::add);
+        for (String name : List.of(RaftDirectory.RETIRED, RaftDirectory.DAMAGED)) {
+            Path retired = directory.path().resolve(name);
+            if (Files.isDirectory(retired)) {
+                try (Stream<Path> groups = Files.list(retired)) {
+                    groups.filter(Files::isDirectory).forEach(homes::add);
+                }
             }
         }
         homes.remove(home);

@@ -15,10 +15,12 @@ import java.util.concurrent.TimeUnit;
  */
 public final class OldCopyCheck {
     private final NodeId self;
+    private final String ownAddress;
     private final int raftIncarnation;
     private final CompletableFuture<String> reportedAddress = new CompletableFuture<>();
 
-    public OldCopyCheck(NodeId self, int raftIncarnation) {
+    public OldCopyCheck(NodeId self, String ownAddress, int raftIncarnation) {
+        this.ownAddress = ownAddress;
         this.self = self;
         this.raftIncarnation = raftIncarnation;
     }
@@ -40,7 +42,11 @@ public final class OldCopyCheck {
                 .map(Member::apiAddress)
                 .or(() -> Optional.ofNullable(reportedAddress.getNow(null)))
                 .map(
-                        address -> "node " + self + " has moved to " + address
-                                + ": if that is this machine, run the join command that 'clusterctl member move' printed; otherwise disable this agent");
+                        address -> address.equals(ownAddress)
+                                ? "the cluster has replaced this Raft identity of " + self
+                                        + ". After a move, run the join command that 'clusterctl member move' printed. If this machine was reverted, move the Raft directory away, run 'clusterctl member replace "
+                                        + self + "', and run the join command that it prints"
+                                : "node " + self + " has moved to " + address
+                                        + ": if that is this machine, run the join command that 'clusterctl member move' printed; otherwise disable this agent");
     }
 }

@@ -52,6 +52,7 @@ public final class RaftSetup {
                         listen.port(),
                         voters)
                 .withRecovery(recovery.map(RecoveryOrder::name).orElse(""))
+                .withMarker(config.directories().raftMarker())
                 .withTuning(tuning)
                 .withTls(transport.raftTls());
     }

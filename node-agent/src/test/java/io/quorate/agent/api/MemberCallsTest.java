@@ -17,12 +17,16 @@ import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.AddMember;
 import io.quorate.consensus.command.ClusterCommand.ChangeMember;
+import io.quorate.consensus.command.RepairVoter;
 import io.quorate.consensus.log.ProposalOutcome;
 import io.quorate.consensus.model.ClusterSettings;
+import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Member.Change;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.statemachine.ClusterStateMachine;
 import io.quorate.proto.v1.AddMemberRequest;
 import io.quorate.proto.v1.ChangeMemberRequest;
+import io.quorate.proto.v1.DamagedVoter;
 import io.quorate.proto.v1.JoinRequest;
 import io.quorate.proto.v1.Member;
 import io.quorate.proto.v1.MemberKind;
@@ -150,6 +154,38 @@ final class MemberCallsTest {
 
         assertThat(refusal(Status.Code.FAILED_PRECONDITION, () -> agent.call().join(join)))
                 .contains("clusterctl member replace node-d");
+    }
+
+    @Test
+    void the_response_to_a_repair_is_repeated_only_until_the_new_identity_votes() {
+        var repaired = healthy()
+                .state()
+                .latestMember(new NodeId("node-b"))
+                .orElseThrow()
+                .repairedAs(2);
+        JoinRequest repair = JoinRequest.newBuilder()
+                .setCluster("orders")
+                .setNode("node-b")
+                .setDamaged(DamagedVoter.newBuilder().setRaftIncarnation(1).setRaftAddress(repaired.raftAddress()))
+                .build();
+        ClusterState state = healthy()
+                .with(repaired)
+                .state()
+                .change()
+                .formatVersion(ClusterState.FORMAT_VERSION)
+                .build();
+        agent.log.state(state);
+        agent.log.answering(command -> ClusterStateMachine.apply(state, command)
+                .rejection()
+                .filter(rejection -> command instanceof RepairVoter)
+                .<ProposalOutcome>map(rejection -> new ProposalOutcome.Rejected(9, rejection))
+                .orElse(new ProposalOutcome.Applied(9)));
+        assertThat(agent.call().join(repair).getMember().getRaftIncarnation()).isEqualTo(2);
+
+        agent.log.addVoter(repaired);
+
+        assertThat(refusal(Status.Code.FAILED_PRECONDITION, () -> agent.call().join(repair)))
+                .contains("with Raft incarnation 1");
     }
 
     @Test

@@ -247,7 +247,7 @@ class BootstrapRulesTest {
         for (boolean bootstrap : List.of(true, false)) {
             assertThat(message(decideAlone(facts(bootstrap, marker("demo", A), true))))
                     .contains("the log is lost")
-                    .contains("only as a new member, never with --bootstrap");
+                    .contains("quorate-agent repair-raft");
         }
     }
 
