@@ -25,6 +25,10 @@ final class SnapshotSwap {
      * before the server starts.
      */
     static void finish(Path group) throws IOException {
+        // A power loss can leave a partly received snapshot, which would fail the check of every later one.
+        if (Files.exists(group.resolve("tmp"))) {
+            delete(group.resolve("tmp"));
+        }
         Path snapshots = group.resolve(RaftDirectory.SNAPSHOTS);
         for (Path old : oldDirectories(group)) {
             if (Files.exists(snapshots)) {
