@@ -13,8 +13,13 @@ import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.LogsUnderTest;
 import io.quorate.consensus.log.ProposalOutcome;
 import io.quorate.consensus.model.ClusterSettings;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Member;
+import io.quorate.consensus.model.MemberKind;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Placement;
 import io.quorate.consensus.ports.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,6 +35,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 
 /**
@@ -94,6 +101,51 @@ public final class RatisNodes implements LogsUnderTest {
         return nodes;
     }
 
+    /** Returns a running cluster that can add members. Node-a holds the lease, and the other voters are witnesses. */
+    static RatisNodes withWitnesses(Path root, RaftTuning tuning, int voters) throws LogStartException {
+        List<NodeId> witnesses = IntStream.range(1, voters)
+                .mapToObj(number -> new NodeId("witness-" + number))
+                .toList();
+        RatisNodes nodes = new RatisNodes(root, tuning)
+                .startAll(Stream.concat(Stream.of(NODE_A), witnesses.stream()).toList());
+        List<Member> members = Stream.concat(
+                        Stream.of(data(NODE_A)), witnesses.stream().map(nodes::asWitness))
+                .toList();
+        nodes.apply(new ClusterCommand.FoundCluster("orders", members, ClusterSettings.DEFAULT));
+        nodes.apply(new ClusterCommand.GrantLease(NODE_A, new Epoch(1), new Evidence.FirstPrimary(), "first primary"));
+        nodes.apply(RENEWAL);
+        nodes.apply(new ClusterCommand.RecordSystemIdentifier(NODE_A, new Epoch(1), ClusterStates.SYSTEM_IDENTIFIER));
+        nodes.awaitEqualStates(nodes.apply(new ClusterCommand.UseFormat(ClusterState.FORMAT_VERSION)));
+        return nodes;
+    }
+
+    Member asWitness(NodeId node) {
+        return new Member(
+                node,
+                MemberKind.WITNESS,
+                address(node),
+                node + ":1",
+                "",
+                0,
+                settings(node).incarnation());
+    }
+
+    Member asReadReplica(NodeId node) {
+        return new Member(
+                node,
+                MemberKind.DATA,
+                address(node),
+                node + ":1",
+                node + ":2",
+                0,
+                settings(node).incarnation(),
+                false,
+                false,
+                0,
+                new Placement("", Optional.empty(), false),
+                Optional.empty());
+    }
+
     /**
      * Starts the nodes. If another process takes a port between choosing and binding it, all nodes get new ports before
      * anything is written.
@@ -114,6 +166,12 @@ public final class RatisNodes implements LogsUnderTest {
                 }
             }
         }
+    }
+
+    /** Starts one of the {@link #NODES}, so that a test can send the requests of the other two. */
+    void startOnly(NodeId node) throws LogStartException {
+        chooseSettings(NODES, 1);
+        start(node);
     }
 
     /**
