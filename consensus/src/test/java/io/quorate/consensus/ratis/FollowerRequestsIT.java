@@ -1,0 +1,321 @@
+package io.quorate.consensus.ratis;
+
+import static io.quorate.consensus.model.ClusterStates.NODE_A;
+import static io.quorate.consensus.model.ClusterStates.NODE_B;
+import static io.quorate.consensus.model.ClusterStates.NODE_C;
+import static io.quorate.consensus.ratis.RatisNodes.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.quorate.consensus.codec.CommandCodec;
+import io.quorate.consensus.log.AppliedState;
+import io.quorate.consensus.log.LogHealth;
+import io.quorate.consensus.model.ClusterState;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.apache.ratis.io.MD5Hash;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.FileChunkProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.util.CodeInjectionForTesting;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Tests one real follower, node-a. The test sends the requests of the other two voters, each on a new gRPC stream. */
+class FollowerRequestsIT {
+    private static final Logger LOG = LoggerFactory.getLogger(FollowerRequestsIT.class);
+    private static final int ROUNDS = Integer.getInteger("raft.rounds", 3000);
+
+    /** The Ratis test hook that the log writer runs once, before its first task. */
+    private static final String WRITER_STARTS = "SegmentedRaftLogWorker.runWorker";
+
+    /** The Ratis test hook that a follower runs after it has queued entries for the log writer. */
+    private static final String ENTRIES_QUEUED = "RaftServerImpl.appendEntries.logComplete";
+
+    /** A tuning with which the follower starts no election during a test. */
+    private static final RaftTuning NO_ELECTIONS =
+            RatisNodes.TUNING.withElectionTimeouts(Duration.ofSeconds(59), Duration.ofSeconds(60));
+
+    @TempDir
+    static Path root;
+
+    private final RatisNodes nodes = new RatisNodes(root, NO_ELECTIONS);
+    private final CompletableFuture<Boolean> writerResumed = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> entriesQueued = new CompletableFuture<>();
+    private ManagedChannel channel;
+
+    @BeforeEach
+    void startFollower() throws LogStartException {
+        nodes.startOnly(NODE_A);
+        channel = connect();
+    }
+
+    @AfterEach
+    void stopFollower() {
+        writerResumed.complete(true);
+        CodeInjectionForTesting.remove(WRITER_STARTS);
+        CodeInjectionForTesting.remove(ENTRIES_QUEUED);
+        channel.shutdownNow();
+        nodes.close();
+    }
+
+    @AfterAll
+    static void awaitClosed() {
+        RatisNodes.awaitClosed();
+    }
+
+    /** Races the two requests (RATIS-2644). All entries have term 1, because each new term would start a segment file. */
+    @Test
+    void a_follower_never_acknowledges_an_entry_and_votes_for_a_candidate_that_lacks_it() {
+        assertAcknowledged(entries(1, 1, 0, 0));
+        long last = 0;
+        int votes = 0;
+        int violations = 0;
+        long headStartNanos = 0;
+        for (int term = 1; term <= ROUNDS; term++) {
+            var request = entries(term, 1, last + 1, last + 1).setLeaderCommit(last);
+            CompletableFuture<Boolean> acknowledged;
+            CompletableFuture<Boolean> granted;
+            if (headStartNanos >= 0) {
+                acknowledged = append(request);
+                LockSupport.parkNanos(headStartNanos);
+                granted = vote(term + 1, last);
+            } else {
+                granted = vote(term + 1, last);
+                LockSupport.parkNanos(-headStartNanos);
+                acknowledged = append(request);
+            }
+            last += acknowledged.join() ? 1 : 0;
+            votes += granted.join() ? 1 : 0;
+            violations += acknowledged.join() && granted.join() ? 1 : 0;
+            // The loser is sent earlier in the next round, which keeps the race close on any machine.
+            headStartNanos += granted.join() ? 10_000 : -10_000;
+        }
+
+        LOG.info("{} rounds: {} acknowledgements, {} votes, {} violations", ROUNDS, last, votes, violations);
+        assertThat(violations).as("rounds in which both requests succeeded").isZero();
+        assertThat(last).as("acknowledgements").isGreaterThan(ROUNDS / 10);
+        assertThat(votes).as("votes").isGreaterThan(ROUNDS / 10);
+        assertThat(health()).isEqualTo(new LogHealth.Healthy());
+    }
+
+    @Test
+    void a_repeated_append_is_acknowledged_only_after_it_is_written() throws Exception {
+        assertAcknowledged(entries(1, 1, 0, 4));
+        stopAndSuspendWriter();
+        nodes.start(NODE_A);
+
+        assertRepetitionWaitsForWriter(entries(1, 1, 5, 5));
+    }
+
+    @Test
+    void a_repeated_overwrite_is_acknowledged_only_after_it_is_written() throws Exception {
+        assertAcknowledged(entries(1, 1, 0, 4));
+        stopAndSuspendWriter();
+        nodes.start(NODE_A);
+
+        assertRepetitionWaitsForWriter(entries(2, 2, 4, 4));
+    }
+
+    @Test
+    void a_joining_node_acknowledges_a_repeated_append_only_after_it_is_written() throws Exception {
+        stopAndSuspendWriter();
+        nodes.startNew(NODE_A, 2);
+
+        assertRepetitionWaitsForWriter(entries(1, 1, 0, 4).setInitializing(true));
+    }
+
+    /** Entry 4 replaces an entry, and entry 5 extends the log. */
+    @ParameterizedTest
+    @ValueSource(ints = {4, 5})
+    void a_vote_does_not_wait_indefinitely_for_a_hanging_log_writer(int index) throws Exception {
+        assertAcknowledged(entries(1, 1, 0, 4));
+        stopAndSuspendWriter();
+        nodes.start(NODE_A);
+        CompletableFuture<Boolean> hanging = append(entries(2, 2, index, index));
+        assertThat(entriesQueued).succeedsWithin(TIMEOUT);
+
+        assertThat(vote(3, 4)).succeedsWithin(Duration.ofSeconds(8)).isEqualTo(false);
+
+        writerResumed.complete(true);
+        assertThat(hanging).succeedsWithin(TIMEOUT);
+        assertAcknowledged(entries(4, 4, index, index));
+    }
+
+    @Test
+    void a_follower_works_or_is_dead_after_a_snapshot_that_ends_inside_its_log() throws Exception {
+        assertAcknowledged(entries(1, 1, 0, 9));
+        installSnapshot(1, 5);
+
+        assertThat(append(entries(1, 1, 6, 9))).succeedsWithin(Duration.ofSeconds(10));
+        var unused = append(entries(2, 2, 10, 10).setLeaderCommit(10));
+
+        await().atMost(TIMEOUT).until(() -> health() instanceof LogHealth.Dead || applied() == 10);
+        restart();
+        unused = append(entries(2, 2, 10, 10).setLeaderCommit(10));
+        await().atMost(TIMEOUT).until(() -> applied() == 10);
+    }
+
+    /** Ratis never restarts the election timer after such an append. */
+    @Test
+    void an_append_that_throws_is_reported_as_a_dead_log() {
+        assertAcknowledged(entries(1, 1, 0, 4));
+
+        assertThat(append(entries(1, 0, 5, 5)).join()).isFalse();
+
+        await().untilAsserted(() -> assertThat(health()).isInstanceOf(LogHealth.Dead.class));
+    }
+
+    private void assertRepetitionWaitsForWriter(AppendEntriesRequestProto.Builder request) {
+        CompletableFuture<Boolean> first = append(request);
+        assertThat(entriesQueued).succeedsWithin(TIMEOUT);
+        CompletableFuture<Boolean> repeated = append(request);
+
+        assertThat(repeated.completeOnTimeout(false, 1, TimeUnit.SECONDS).join())
+                .as("acknowledged while the log writer is suspended")
+                .isFalse();
+        assertThat(first).isNotDone();
+
+        writerResumed.complete(true);
+        assertThat(first.join()).isTrue();
+        assertAcknowledged(request);
+    }
+
+    private void assertAcknowledged(AppendEntriesRequestProto.Builder request) {
+        assertThat(append(request).join()).as(nodes::describe).isTrue();
+    }
+
+    /** Stops the follower. After the next start, its log writer waits for {@link #writerResumed}. */
+    private void stopAndSuspendWriter() {
+        stop();
+        CodeInjectionForTesting.put(WRITER_STARTS, (local, remote, arguments) -> writerResumed.join());
+        CodeInjectionForTesting.put(ENTRIES_QUEUED, (local, remote, arguments) -> entriesQueued.complete(true));
+    }
+
+    private void restart() throws LogStartException {
+        stop();
+        nodes.start(NODE_A);
+    }
+
+    private void stop() {
+        channel.shutdownNow();
+        nodes.stop(NODE_A);
+        channel = connect();
+    }
+
+    private ManagedChannel connect() {
+        return PeerNetwork.connect(new InetSocketAddress(
+                InetAddress.getLoopbackAddress(), nodes.settings(NODE_A).listenPort()));
+    }
+
+    private LogHealth health() {
+        return nodes.log(NODE_A).health();
+    }
+
+    private long applied() {
+        return nodes.log(NODE_A).applied().index();
+    }
+
+    /** Returns a request with entries that follow an entry of term 1. The request commits nothing. */
+    private AppendEntriesRequestProto.Builder entries(long leaderTerm, long entryTerm, long first, long last) {
+        var request = AppendEntriesRequestProto.newBuilder()
+                .setServerRequest(header(leaderTerm))
+                .setLeaderTerm(leaderTerm)
+                .setLeaderCommit(RaftLog.INVALID_LOG_INDEX);
+        if (first > 0) {
+            request.setPreviousLog(position(1, first - 1));
+        }
+        for (long index = first; index <= last; index++) {
+            var command = StateMachineLogEntryProto.newBuilder()
+                    .setClientId(ClientId.randomId().toByteString())
+                    .setLogData(ByteString.copyFrom(CommandCodec.encode(RatisNodes.BOOTSTRAP)));
+            request.addEntries(LogEntryProto.newBuilder()
+                    .setTerm(entryTerm)
+                    .setIndex(index)
+                    .setStateMachineLogEntry(command));
+        }
+        return request;
+    }
+
+    /** Returns whether the follower acknowledges the request. An error counts as a refusal. */
+    private CompletableFuture<Boolean> append(AppendEntriesRequestProto.Builder request) {
+        return PeerNetwork.send(channel, RaftServerProtocolServiceGrpc.getAppendEntriesMethod(), request.build())
+                .handle((reply, failure) -> failure == null && reply.getResult() == AppendResult.SUCCESS);
+    }
+
+    /** Returns whether the follower votes for a candidate whose last entry has term 1. An error counts as a refusal. */
+    private CompletableFuture<Boolean> vote(long term, long lastIndex) {
+        var request = RequestVoteRequestProto.newBuilder()
+                .setServerRequest(header(term))
+                .setCandidateTerm(term)
+                .setCandidateLastEntry(position(1, lastIndex));
+        return PeerNetwork.send(channel, RaftServerProtocolServiceGrpc.getRequestVoteMethod(), request.build())
+                .handle((reply, failure) ->
+                        failure == null && reply.getServerReply().getSuccess());
+    }
+
+    private void installSnapshot(long term, long index) throws IOException {
+        Path file = root.resolve("snapshot." + term + "_" + index);
+        MD5Hash checksum = SnapshotFile.write(file, new AppliedState(index, ClusterState.EMPTY), 1);
+        var content = FileChunkProto.newBuilder()
+                .setFilename("sm/" + file.getFileName())
+                .setData(ByteString.copyFrom(Files.readAllBytes(file)))
+                .setFileDigest(ByteString.copyFrom(checksum.getDigest()))
+                .setDone(true);
+        var request = InstallSnapshotRequestProto.newBuilder()
+                .setServerRequest(header(term))
+                .setLeaderTerm(term)
+                .setSnapshotChunk(InstallSnapshotRequestProto.SnapshotChunkProto.newBuilder()
+                        .setRequestId(UUID.randomUUID().toString())
+                        .setTermIndex(position(term, index))
+                        .addFileChunks(content)
+                        .setDone(true));
+        assertThat(PeerNetwork.send(channel, RaftServerProtocolServiceGrpc.getInstallSnapshotMethod(), request.build()))
+                .succeedsWithin(TIMEOUT);
+        await().atMost(TIMEOUT).until(() -> applied() == index);
+    }
+
+    /** Returns the header of a request from the term's leader or candidate. The two simulated voters take turns. */
+    private RaftRpcRequestProto.Builder header(long term) {
+        RatisSettings follower = nodes.settings(NODE_A);
+        return RaftRpcRequestProto.newBuilder()
+                .setRequestorId(
+                        RaftNames.peerId(term % 2 == 1 ? NODE_B : NODE_C, 1).toByteString())
+                .setReplyId(RaftNames.peerId(NODE_A, follower.incarnation()).toByteString())
+                .setRaftGroupId(RaftGroupIdProto.newBuilder()
+                        .setId(RaftNames.group(follower.cluster(), follower.recovery())
+                                .toByteString()));
+    }
+
+    private static TermIndexProto position(long term, long index) {
+        return TermIndex.valueOf(term, index).toProto();
+    }
+}
