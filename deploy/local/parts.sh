@@ -84,7 +84,7 @@ parts_by_subject() {
     needs_root=yes prepare='ensure keepalived' test_part "applications with the drivers of Debian 13" deploy ApplicationsIT
     prepare='ensure prometheus chromium' slow_part monitoring AlertsIT,PageIT,OddPageIT,ExplainIT,ClusterctlIT
     needs_root=yes prepare='ensure vde-switch vde-wirefilter' slow_part sites SitesIT
-    slow_part "read replicas" ReadReplicaIT
+    slow_part "read replicas" ReadReplicaIT,ListenerChangesIT
     needs_root=yes slow_part "standby clusters" 'StandbyCluster*IT'
     slow_part "logical consumers" SubscriberIT
     prepare='ensure haproxy' test_part "logical consumers with PostgreSQL 17" deploy DebeziumIT -Dpostgres.version=17

@@ -29,6 +29,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A new member is added only once it listens on its Raft port. Ratis would otherwise wait half a minute for it, and
  * could not transfer leadership during that time.
+ *
+ * <p>A leader starts a new term after it has added a listener, and after an addition has failed. Ratis never marks an
+ * added listener as caught up in the same term ({@code LeaderStateImpl.checkStaging}). The next addition would wait for
+ * that listener, and a failed addition stops the replication to all peers that are not marked.
  */
 final class VoterChanges {
     private static final Logger LOG = LoggerFactory.getLogger(VoterChanges.class);
@@ -37,6 +41,8 @@ final class VoterChanges {
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration PAUSE = Duration.ofMillis(100);
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(3);
+    /** The timeout for a transfer that an election can replace. No lease is renewed during a transfer. */
+    private static final Duration OPTIONAL_TRANSFER_TIMEOUT = Duration.ofSeconds(1);
     /**
      * The timeout for a change of the voters. It is longer than the time that {@link ServerProperties} gives a new
      * voter to catch up.
@@ -46,6 +52,9 @@ final class VoterChanges {
     private final RaftNode node;
     private final AtomicBoolean isInProgress = new AtomicBoolean();
     private long lastNanos = System.nanoTime() - INTERVAL.toNanos();
+
+    /** The last term that this leader must end before it makes another change. */
+    private volatile long termToEnd = -1;
 
     VoterChanges(RaftNode node) {
         this.node = node;
@@ -74,7 +83,7 @@ final class VoterChanges {
                 .map(member ->
                         RaftNames.peerId(member.id(), member.raftIncarnation()).toString())
                 .collect(Collectors.toSet());
-        if (!recorded.isBootstrapped() || voters.equals(members)) {
+        if (!recorded.isBootstrapped() || (voters.equals(members) && !mustEndTerm())) {
             return;
         }
         isInProgress.set(true);
@@ -86,6 +95,10 @@ final class VoterChanges {
     private void change(ClusterState recorded) {
         List<RaftPeer> voters = node.voters();
         try {
+            if (mustEndTerm()) {
+                endTerm();
+                return;
+            }
             List<RaftPeer> members = peers(recorded, true);
             Optional<RaftPeer> leaving =
                     voters.stream().filter(voter -> !members.contains(voter)).findFirst();
@@ -156,7 +169,7 @@ final class VoterChanges {
         }
         if (node.isSelf(leaving)) {
             LOG.atInfo().log("this node is no longer a cluster member, transferring Raft leadership");
-            handOver(others);
+            handOver(others, TRANSFER_TIMEOUT);
             return;
         }
         set(voters, others, node.listeners());
@@ -179,11 +192,29 @@ final class VoterChanges {
         return false;
     }
 
+    private boolean mustEndTerm() {
+        return node.leadership().term() == termToEnd && node.isReadyLeader();
+    }
+
+    /** Prefers a transfer, which interrupts commands for less than an election timeout. A single voter elects itself again. */
+    private void endTerm() throws IOException, ExecutionException, InterruptedException, TimeoutException {
+        LOG.atInfo().log("starting a new Raft term, so that all members keep receiving the Raft log");
+        long startNanos = System.nanoTime();
+        if (majorityResponds(node.voters())) {
+            List<RaftPeer> responsive =
+                    node.responsiveAmong(node.voters(), Duration.ofNanos(System.nanoTime() - startNanos));
+            handOver(responsive.stream().limit(1).toList(), OPTIONAL_TRANSFER_TIMEOUT);
+        }
+        if (mustEndTerm()) {
+            node.stepDown().get(DEADLINE.toMillis(), TimeUnit.MILLISECONDS);
+        }
+    }
+
     /** Transfers leadership to a specific voter. A leader that merely steps down could be elected again. */
-    private void handOver(List<RaftPeer> others)
+    private void handOver(List<RaftPeer> others, Duration timeout)
             throws IOException, ExecutionException, InterruptedException, TimeoutException {
         for (RaftPeer next : others) {
-            RaftClientReply reply = node.transferLeadership(RaftNames.node(next.getId()), TRANSFER_TIMEOUT)
+            RaftClientReply reply = node.transferLeadership(RaftNames.node(next.getId()), timeout)
                     .get(DEADLINE.toMillis(), TimeUnit.MILLISECONDS);
             if (reply.isSuccess()) {
                 return;
@@ -193,8 +224,17 @@ final class VoterChanges {
 
     private void set(List<RaftPeer> present, List<RaftPeer> next, List<RaftPeer> listeners)
             throws IOException, ExecutionException, InterruptedException, TimeoutException {
-        RaftClientReply reply =
-                node.changeVoters(present, next, listeners).get(DEADLINE.toMillis(), TimeUnit.MILLISECONDS);
+        long term = node.leadership().term();
+        boolean addsListener = !node.listeners().containsAll(listeners);
+        boolean addsVoter = !present.containsAll(next);
+        RaftClientReply reply = node.changeVoters(present, next, listeners)
+                // An addition can also end after the deadline.
+                .whenComplete((outcome, failure) -> {
+                    if (addsListener || (addsVoter && (failure != null || !outcome.isSuccess()))) {
+                        termToEnd = term;
+                    }
+                })
+                .get(DEADLINE.toMillis(), TimeUnit.MILLISECONDS);
         if (!reply.isSuccess()) {
             throw new IOException(String.valueOf(reply.getException()));
         }
