@@ -7,11 +7,13 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -44,6 +46,7 @@ final class PeerNetwork {
     private final Set<Link> partitioned = ConcurrentHashMap.newKeySet();
     private final Map<NodeId, Duration> delays = new ConcurrentHashMap<>();
     private final Map<Fault, Integer> injected = new ConcurrentHashMap<>();
+    private final Queue<ServerCall<?, ?>> unanswered = new ConcurrentLinkedQueue<>();
     private final AtomicInteger installedSnapshots = new AtomicInteger();
     private volatile Optional<Random> disturbance = Optional.empty();
 
@@ -82,6 +85,14 @@ final class PeerNetwork {
     void heal() {
         partitioned.clear();
         delays.clear();
+        abortUnanswered();
+    }
+
+    /** Aborts the calls whose last message was dropped. A leader waits for the reply to a snapshot until its stream fails. */
+    private void abortUnanswered() {
+        for (ServerCall<?, ?> call = unanswered.poll(); call != null; call = unanswered.poll()) {
+            call.close(Status.UNAVAILABLE.withDescription("the stream has lost a message"), new Metadata());
+        }
     }
 
     /** Delays every message to the node by the given time. */
@@ -253,6 +264,11 @@ final class PeerNetwork {
         public void onHalfClose() {
             if (!hasLost) {
                 super.onHalfClose();
+                return;
+            }
+            unanswered.add(call);
+            if (partitioned.isEmpty()) {
+                abortUnanswered();
             }
         }
     }
