@@ -3,6 +3,7 @@ package io.quorate.consensus.ratis;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -99,7 +100,7 @@ final class FollowerRequests {
             InstallSnapshotReplyProto reply;
             marker.limitTo(log.getLastCommittedIndex());
             try {
-                reply = division.getRaftServer().installSnapshot(request);
+                reply = division.getRaftServer().installSnapshot(prepareFor(request));
                 marker.snapshotStored(log.getSnapshotIndex());
             } finally {
                 marker.limitTo(Long.MAX_VALUE);
@@ -112,6 +113,36 @@ final class FollowerRequests {
         } finally {
             lock.unlock();
         }
+    }
+
+    /**
+     * Ensures that Ratis installs a snapshot only beyond the end of the log, and returns the request to pass on. Ratis
+     * would keep a longer log even if it conflicts with the snapshot, and could not append to one that matches it.
+     */
+    private InstallSnapshotRequestProto prepareFor(InstallSnapshotRequestProto request) throws IOException {
+        TermIndex last = TermIndex.valueOf(request.getSnapshotChunk().getTermIndex());
+        // This heartbeat checks the leader's term, and commits a matching log, which makes the snapshot unnecessary.
+        AppendResult result = append(AppendEntriesRequestProto.newBuilder()
+                        .setServerRequest(request.getServerRequest())
+                        .setLeaderTerm(request.getLeaderTerm())
+                        .setPreviousLog(last.toProto())
+                        .setLeaderCommit(last.getIndex())
+                        .setInitializing(true)
+                        .build())
+                .join()
+                .getResult();
+        if (result == AppendResult.NOT_LEADER || last.getIndex() <= log.getLastCommittedIndex()) {
+            // Ratis adopts the voters of a request even if it refuses the snapshot.
+            return request.toBuilder().clearLastRaftConfigurationLogEntryProto().build();
+        }
+        if (result == AppendResult.SUCCESS) {
+            throw new IOException("entry " + last.getIndex() + " is still waiting for the disk");
+        }
+        if (conflictsWith(last)) {
+            marker.lower(Objects.requireNonNullElse(log.getTermIndex(last.getIndex() - 1), TermIndex.valueOf(0, -1)));
+            log.truncate(last.getIndex()).join();
+        }
+        return request;
     }
 
     private CompletableFuture<AppendEntriesReplyProto> appendEntries(AppendEntriesRequestProto request)

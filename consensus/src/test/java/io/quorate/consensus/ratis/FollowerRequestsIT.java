@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.io.MD5Hash;
+import org.apache.ratis.proto.RaftProtos;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
@@ -45,6 +46,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -171,17 +173,50 @@ class FollowerRequestsIT {
     }
 
     @Test
-    void a_follower_works_or_is_dead_after_a_snapshot_that_ends_inside_its_log() throws Exception {
+    void a_follower_continues_after_a_snapshot_that_ends_inside_its_log() throws Exception {
         assertAcknowledged(entries(1, 1, 0, 9));
         installSnapshot(1, 5);
 
-        assertThat(append(entries(1, 1, 6, 9))).succeedsWithin(Duration.ofSeconds(10));
-        var unused = append(entries(2, 2, 10, 10).setLeaderCommit(10));
+        assertAcknowledged(entries(1, 1, 6, 9));
+        assertAcknowledged(entries(2, 2, 10, 10).setLeaderCommit(10));
 
-        await().atMost(TIMEOUT).until(() -> health() instanceof LogHealth.Dead || applied() == 10);
-        restart();
-        unused = append(entries(2, 2, 10, 10).setLeaderCommit(10));
         await().atMost(TIMEOUT).until(() -> applied() == 10);
+        assertThat(health()).isEqualTo(new LogHealth.Healthy());
+    }
+
+    /** As a leader, the node would send the remaining entries to other followers as if they were committed. */
+    @Test
+    void a_snapshot_removes_the_entries_that_conflict_with_it() throws Exception {
+        assertAcknowledged(entries(1, 1, 0, 9));
+
+        installSnapshot(2, 5);
+
+        assertThat(append(heartbeat(2).setPreviousLog(position(1, 4))).join())
+                .as("has entry 4 of term 1")
+                .isFalse();
+        assertThat(vote(3, 9).join())
+                .as("votes for a candidate that lacks the snapshot")
+                .isFalse();
+        assertAcknowledged(entries(4, 4, 6, 6).setPreviousLog(position(2, 5)));
+        restart();
+        assertAcknowledged(entries(4, 4, 7, 7).setPreviousLog(position(4, 6)));
+    }
+
+    /** The request comes from a deposed leader in term 1, and was overtaken by entries in term 2. */
+    @ParameterizedTest
+    @CsvSource({"1, 20", "2, 5"})
+    void an_outdated_snapshot_does_not_change_the_voters(int leaderTerm, int index) throws Exception {
+        assertAcknowledged(entries(2, 1, 0, 9).setLeaderCommit(9));
+        var formerVoters = RaftProtos.RaftConfigurationProto.newBuilder()
+                .addPeers(RaftNames.peer(nodes.asWitness(NODE_B)).getRaftPeerProto());
+
+        send(snapshot(1, index)
+                .setServerRequest(header(leaderTerm))
+                .setLeaderTerm(leaderTerm)
+                .setLastRaftConfigurationLogEntryProto(
+                        LogEntryProto.newBuilder().setConfigurationEntry(formerVoters)));
+
+        assertThat(nodes.log(NODE_A).voters()).hasValue(3);
     }
 
     /** Ratis never restarts the election timer after such an append. */
@@ -244,12 +279,16 @@ class FollowerRequestsIT {
         return nodes.log(NODE_A).applied().index();
     }
 
+    private AppendEntriesRequestProto.Builder heartbeat(long term) {
+        return AppendEntriesRequestProto.newBuilder()
+                .setServerRequest(header(term))
+                .setLeaderTerm(term)
+                .setLeaderCommit(RaftLog.INVALID_LOG_INDEX);
+    }
+
     /** Returns a request with entries that follow an entry of term 1. The request commits nothing. */
     private AppendEntriesRequestProto.Builder entries(long leaderTerm, long entryTerm, long first, long last) {
-        var request = AppendEntriesRequestProto.newBuilder()
-                .setServerRequest(header(leaderTerm))
-                .setLeaderTerm(leaderTerm)
-                .setLeaderCommit(RaftLog.INVALID_LOG_INDEX);
+        var request = heartbeat(leaderTerm);
         if (first > 0) {
             request.setPreviousLog(position(1, first - 1));
         }
@@ -283,6 +322,11 @@ class FollowerRequestsIT {
     }
 
     private void installSnapshot(long term, long index) throws IOException {
+        send(snapshot(term, index));
+        await().atMost(TIMEOUT).until(() -> applied() == index);
+    }
+
+    private InstallSnapshotRequestProto.Builder snapshot(long term, long index) throws IOException {
         Path file = root.resolve("snapshot." + term + "_" + index);
         MD5Hash checksum = SnapshotFile.write(file, new AppliedState(index, ClusterState.EMPTY), 1);
         var content = FileChunkProto.newBuilder()
@@ -290,7 +334,7 @@ class FollowerRequestsIT {
                 .setData(ByteString.copyFrom(Files.readAllBytes(file)))
                 .setFileDigest(ByteString.copyFrom(checksum.getDigest()))
                 .setDone(true);
-        var request = InstallSnapshotRequestProto.newBuilder()
+        return InstallSnapshotRequestProto.newBuilder()
                 .setServerRequest(header(term))
                 .setLeaderTerm(term)
                 .setSnapshotChunk(InstallSnapshotRequestProto.SnapshotChunkProto.newBuilder()
@@ -298,9 +342,11 @@ class FollowerRequestsIT {
                         .setTermIndex(position(term, index))
                         .addFileChunks(content)
                         .setDone(true));
+    }
+
+    private void send(InstallSnapshotRequestProto.Builder request) {
         assertThat(PeerNetwork.send(channel, RaftServerProtocolServiceGrpc.getInstallSnapshotMethod(), request.build()))
                 .succeedsWithin(TIMEOUT);
-        await().atMost(TIMEOUT).until(() -> applied() == index);
     }
 
     /** Returns the header of a request from the term's leader or candidate. The two simulated voters take turns. */
