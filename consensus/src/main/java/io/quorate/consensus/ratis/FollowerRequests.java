@@ -212,7 +212,7 @@ final class FollowerRequests {
 
     private CompletableFuture<AppendEntriesReplyProto> pass(AppendEntriesRequestProto request) throws IOException {
         return division.getRaftServer()
-                .appendEntriesAsync(request)
+                .appendEntriesAsync(withVerifiedCommit(request))
                 .whenComplete((reply, failure) -> {
                     // After a failed append, Ratis never restarts the election timer.
                     if (failure != null && !isHarmless(request, failure)) {
@@ -224,6 +224,15 @@ final class FollowerRequests {
                 .thenApply(reply -> reply.toBuilder()
                         .setFollowerCommit(Math.min(log.getLastCommittedIndex(), marker.limit()))
                         .build());
+    }
+
+    /** Without a previous entry, Ratis counts from index 0, and commits one more entry than it has compared with the leader's. */
+    private static AppendEntriesRequestProto withVerifiedCommit(AppendEntriesRequestProto request) {
+        return request.hasPreviousLog()
+                ? request
+                : request.toBuilder()
+                        .setLeaderCommit(Math.min(request.getLeaderCommit(), request.getEntriesCount() - 1L))
+                        .build();
     }
 
     /** Returns true if Ratis has refused the request before it changed anything. A leader may have purged the previous entry. */

@@ -219,6 +219,15 @@ class FollowerRequestsIT {
         assertThat(nodes.log(NODE_A).voters()).hasValue(3);
     }
 
+    @Test
+    void a_heartbeat_does_not_commit_the_first_entry_of_a_deposed_leader() {
+        assertAcknowledged(entries(1, 1, 0, 0));
+
+        assertAcknowledged(heartbeat(2).setLeaderCommit(0));
+
+        assertAcknowledged(entries(2, 2, 0, 1));
+    }
+
     /** Ratis never restarts the election timer after such an append. */
     @Test
     void an_append_that_throws_is_reported_as_a_dead_log() {
