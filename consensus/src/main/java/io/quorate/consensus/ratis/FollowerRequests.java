@@ -44,7 +44,8 @@ final class FollowerRequests {
     private final LogEvents events;
     private final BooleanSupplier canRepair;
     private final ReentrantLock lock = new ReentrantLock(true);
-    private final MarkedEntries marked = new MarkedEntries();
+    private MarkedEntries marked = new MarkedEntries();
+    private long nextToMark;
 
     /** Completes when all entries that were passed to Ratis are flushed and marked. Guarded by the lock. */
     private CompletableFuture<?> stored = CompletableFuture.completedFuture(null);
@@ -150,6 +151,11 @@ final class FollowerRequests {
         Optional<TermIndex> kept = lastKeptByTruncation(request);
         CompletableFuture<AppendEntriesReplyProto> flushed =
                 kept.isPresent() ? replace(request, kept.get()) : pass(request);
+        if (request.getEntries(0).getIndex() != nextToMark) {
+            // After a delayed or refused request, the command that precedes these entries is unknown.
+            marked = new MarkedEntries();
+        }
+        nextToMark = request.getEntries(0).getIndex() + request.getEntriesCount();
         List<TermIndex> toMark = request.getEntriesList().stream()
                 .filter(marked::includes)
                 .map(TermIndex::valueOf)

@@ -103,7 +103,10 @@ class FollowerRequestsIT {
         int violations = 0;
         long headStartNanos = 0;
         for (int term = 1; term <= ROUNDS; term++) {
-            var request = entries(term, 1, last + 1, last + 1).setLeaderCommit(last);
+            var request = renewal(last + 1)
+                    .setServerRequest(header(term))
+                    .setLeaderTerm(term)
+                    .setLeaderCommit(last);
             CompletableFuture<Boolean> acknowledged;
             CompletableFuture<Boolean> granted;
             if (headStartNanos >= 0) {
@@ -226,6 +229,26 @@ class FollowerRequestsIT {
         assertAcknowledged(heartbeat(2).setLeaderCommit(0));
 
         assertAcknowledged(entries(2, 2, 0, 1));
+    }
+
+    @Test
+    void a_renewal_after_another_command_is_marked_despite_a_delayed_repetition() throws IOException {
+        assertAcknowledged(renewal(0));
+        assertAcknowledged(entries(1, 1, 1, 1));
+        assertAcknowledged(renewal(0));
+
+        assertAcknowledged(renewal(2));
+
+        assertThat(LogMarker.read(nodes.settings(NODE_A).marker()).map(LogMarker::index))
+                .hasValue(2L);
+    }
+
+    private AppendEntriesRequestProto.Builder renewal(long index) {
+        var request = entries(1, 1, index, index);
+        request.getEntriesBuilder(0)
+                .getStateMachineLogEntryBuilder()
+                .setLogData(ByteString.copyFrom(CommandCodec.encode(RatisNodes.RENEWAL)));
+        return request;
     }
 
     /** Ratis never restarts the election timer after such an append. */
