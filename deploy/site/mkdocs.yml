@@ -109,4 +109,5 @@ nav:
       - development/real-nodes.md
       - development/installation-tests.md
       - development/verification.md
+      - development/ratis.md
       - development/measuring.md
