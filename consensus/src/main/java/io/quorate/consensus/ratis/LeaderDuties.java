@@ -14,6 +14,7 @@ final class LeaderDuties {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderDuties.class);
     private static final Duration DEADLINE = Duration.ofSeconds(2);
     private static final int POLLS_UNTIL_STEP_DOWN = 3;
+    private static final int TIMEOUTS_UNTIL_READY = 3;
 
     private final RaftNode node;
     private final Submissions submissions;
@@ -21,6 +22,7 @@ final class LeaderDuties {
     private int pollsWithoutMajority;
     private long lastApplied = -1;
     private long idleSinceNanos;
+    private long timeoutsUntilReady = TIMEOUTS_UNTIL_READY;
 
     LeaderDuties(RaftNode node, Submissions submissions, RaftTuning tuning) {
         this.node = node;
@@ -30,6 +32,7 @@ final class LeaderDuties {
 
     void poll(long nanos, long applied) {
         stepDownWhenPartitioned();
+        stepDownWhenNeverReady(applied);
         writeWhenIdle(nanos, applied);
     }
 
@@ -43,6 +46,22 @@ final class LeaderDuties {
         if (pollsWithoutMajority == POLLS_UNTIL_STEP_DOWN) {
             pollsWithoutMajority = 0;
             LOG.atWarn().log("stepping down as Raft leader: could not reach a majority of the voters");
+            submit(node::stepDown);
+        }
+    }
+
+    /**
+     * Steps down if the first entry of this leader's term is not committed in time. If the replies to that entry are
+     * lost, Ratis neither repeats it nor accepts commands, while its heartbeats prevent an election. The limit doubles
+     * until a command is applied, so that a leader with slow disks still becomes ready.
+     */
+    private void stepDownWhenNeverReady(long applied) {
+        Duration limit = tuning.electionTimeoutMax().multipliedBy(timeoutsUntilReady);
+        if (applied != lastApplied) {
+            timeoutsUntilReady = TIMEOUTS_UNTIL_READY;
+        } else if (!node.isReadyLeader() && node.hasLedFor(limit)) {
+            timeoutsUntilReady *= 2;
+            LOG.atWarn().log("stepping down as Raft leader: could not commit the first entry of the term");
             submit(node::stepDown);
         }
     }

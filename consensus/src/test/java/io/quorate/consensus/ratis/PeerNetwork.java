@@ -49,6 +49,7 @@ final class PeerNetwork {
     private final Queue<ServerCall<?, ?>> unanswered = new ConcurrentLinkedQueue<>();
     private final AtomicInteger installedSnapshots = new AtomicInteger();
     private volatile Optional<Random> disturbance = Optional.empty();
+    private volatile long unacknowledgedTerm = -1;
 
     /** A fault that affects a single message. */
     enum Fault {
@@ -61,6 +62,11 @@ final class PeerNetwork {
     /** Injects each {@link Fault} into randomly chosen messages, until {@link #stopDisturbing} is called. */
     void disturb(long seed) {
         disturbance = Optional.of(new Random(seed));
+    }
+
+    /** Loses the replies to all entries of the term, but not those to heartbeats. */
+    void loseAcknowledgements(long term) {
+        unacknowledgedTerm = term;
     }
 
     void stopDisturbing() {
@@ -212,7 +218,10 @@ final class PeerNetwork {
             if (isClosed) {
                 return;
             }
-            if (injects(Fault.LOST_REPLY)) {
+            boolean isUnacknowledged = reply instanceof RaftProtos.AppendEntriesReplyProto append
+                    && !append.getIsHearbeat()
+                    && append.getTerm() == unacknowledgedTerm;
+            if (isUnacknowledged || injects(Fault.LOST_REPLY)) {
                 close(Status.UNAVAILABLE.withDescription("the stream has lost a reply"), new Metadata());
             } else {
                 super.sendMessage(reply);

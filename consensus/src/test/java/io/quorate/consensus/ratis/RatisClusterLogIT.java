@@ -152,6 +152,17 @@ class RatisClusterLogIT {
     }
 
     @Test
+    void a_leader_whose_first_entry_is_never_acknowledged_steps_down() {
+        NodeId leader = nodes.awaitLeader();
+        long term = nodes.log(leader).leadership().term();
+        nodes.network().loseAcknowledgements(term + 1);
+
+        nodes.stop(leader);
+
+        nodes.awaitEqualStates(nodes.apply(RENEWAL));
+    }
+
+    @Test
     void a_leader_continues_when_the_transfer_target_is_down() throws Exception {
         NodeId gone = nodes.other(nodes.awaitLeader());
         nodes.stop(gone);
