@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.UserDefinedFileAttributeView;
 
 /**
  * Makes an agent accept a copy of its data directory as the original. An agent correctly treats a copy as a new
@@ -31,6 +32,12 @@ final class DataIncarnation {
                 + Files.getAttribute(control, "unix:ino") + " system=";
         String after = before.replaceFirst("inode=\\S+ changed=\\S+ control=\\S+ system=", identity);
         assertThat(after).as("the updated record in " + record).contains(identity);
+        // The agent would otherwise take the edit for damage, and undo it.
+        UserDefinedFileAttributeView attributes =
+                Files.getFileAttributeView(record, UserDefinedFileAttributeView.class);
+        if (attributes.list().contains("quorate.checksum")) {
+            attributes.delete("quorate.checksum");
+        }
         Files.writeString(record, after, StandardOpenOption.TRUNCATE_EXISTING);
     }
 }

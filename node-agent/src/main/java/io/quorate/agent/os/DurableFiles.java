@@ -16,7 +16,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
-/** Writes files atomically and durably, so that a file is either complete or absent even after a power failure. */
+/** Writes files atomically and durably, so that a file is either complete or absent even after a power failure. State files also get their {@link Checksums}. */
 public final class DurableFiles {
     private static final Set<PosixFilePermission> FILE = PosixFilePermissions.fromString("rw-------");
     private static final Set<PosixFilePermission> DIRECTORY = PosixFilePermissions.fromString("rwx------");
@@ -69,6 +69,7 @@ public final class DurableFiles {
     public void write(Path file, byte[] content) throws IOException {
         put(file, content, true);
         syncParent(file);
+        Checksums.recordExistence(file);
     }
 
     /**
@@ -94,6 +95,7 @@ public final class DurableFiles {
             while (bytes.hasRemaining()) {
                 channel.write(bytes);
             }
+            Checksums.attach(file, next, content);
             if (isDurable) {
                 channel.force(true);
             }

@@ -1,6 +1,8 @@
 package io.quorate.agent.os;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,8 +14,8 @@ import java.util.function.Function;
  * Reads a small text file that the agent has written with {@link DurableFiles}. The caller chooses the policy for damaged contents by
  * choosing the method.
  *
- * <p>Under every policy, an I/O error while reading is an {@link IOException}, and so are bytes that are invalid in the charset. Use
- * ISO 8859-1 to pass arbitrary bytes to the parser.
+ * <p>Under every policy, an I/O error while reading is an {@link IOException}. A file that does not match its checksum is read
+ * from its copy, and is damaged if it has none; see {@link Checksums}.
  */
 public final class StateFile {
     private StateFile() {}
@@ -25,18 +27,31 @@ public final class StateFile {
     }
 
     /**
+     * Returns the text of an existing file, for a caller with its own policy. The result is empty if the checksum shows
+     * damage. Bytes that are invalid in the charset become replacement characters.
+     */
+    public static Optional<String> text(Path file, Charset charset) throws IOException {
+        return Checksums.read(file).map(bytes -> new String(bytes, charset));
+    }
+
+    /**
      * Reads a file that must never be mistaken for a missing one. Returns an empty result only if the file certainly does not exist.
      *
-     * @throws IOException if the file is damaged; the message names the file
+     * @throws DamagedFileException if the file is damaged; the message names the file
      */
     public static <T> Optional<T> failIfDamaged(Path file, Charset charset, Parser<T> parser) throws IOException {
         if (Files.notExists(file)) {
             return Optional.empty();
         }
+        byte[] content = Checksums.read(file)
+                .orElseThrow(() -> new DamagedFileException(file, "it does not match its checksum"));
         try {
-            return Optional.of(parser.parse(Files.readString(file, charset)));
+            return Optional.of(parser.parse(
+                    charset.newDecoder().decode(ByteBuffer.wrap(content)).toString()));
+        } catch (CharacterCodingException e) {
+            throw new DamagedFileException(file, "it is not valid " + charset);
         } catch (IllegalArgumentException e) {
-            throw new IOException("file " + file + " is corrupt: " + e.getMessage(), e);
+            throw new DamagedFileException(file, String.valueOf(e.getMessage()));
         }
     }
 
@@ -47,7 +62,9 @@ public final class StateFile {
      */
     public static <T> Optional<T> ignoreIfDamaged(Path file, Charset charset, Function<String, Optional<T>> parser)
             throws IOException {
-        return Files.notExists(file) ? Optional.empty() : parseOrIgnore(Files.readString(file, charset), parser);
+        return Files.notExists(file)
+                ? Optional.empty()
+                : text(file, charset).flatMap(text -> parseOrIgnore(text, parser));
     }
 
     /**
@@ -57,8 +74,8 @@ public final class StateFile {
      */
     public static <T> List<T> skipDamagedLines(Path file, Charset charset, Function<String, Optional<T>> parser)
             throws IOException {
-        List<String> lines = Files.notExists(file) ? List.of() : Files.readAllLines(file, charset);
-        return lines.stream()
+        String text = Files.notExists(file) ? "" : text(file, charset).orElse("");
+        return text.lines()
                 .flatMap(line -> parseOrIgnore(line, parser).stream())
                 .toList();
     }

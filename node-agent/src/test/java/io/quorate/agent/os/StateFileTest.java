@@ -1,6 +1,5 @@
 package io.quorate.agent.os;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -49,12 +48,12 @@ class StateFileTest {
     }
 
     @Test
-    void invalid_bytes_reach_the_parser_only_with_a_single_byte_charset(@TempDir Path directory) throws IOException {
+    void invalid_bytes_are_damage_and_not_a_read_error(@TempDir Path directory) throws IOException {
         Path file = Files.write(directory.resolve("state"), new byte[] {(byte) 0xff});
 
-        assertThatThrownBy(() -> StateFile.ignoreIfDamaged(file, UTF_8, StateFileTest::number))
-                .isInstanceOf(IOException.class);
-        assertThat(StateFile.ignoreIfDamaged(file, ISO_8859_1, StateFileTest::number))
+        assertThatThrownBy(() -> StateFile.failIfDamaged(file, UTF_8, text -> text))
+                .isInstanceOf(DamagedFileException.class);
+        assertThat(StateFile.ignoreIfDamaged(file, UTF_8, StateFileTest::number))
                 .isEmpty();
     }
 

@@ -98,6 +98,7 @@ class RecoveryOrderTest {
         files.writeLeftBehindBy(1);
 
         assertThat(new RecoveryFiles(state).readLeftBehindBy()).isEqualTo(2);
+        Files.delete(state.resolve("left-behind-by"));
         Files.writeString(state.resolve("left-behind-by"), "x");
         assertThatThrownBy(files::readLeftBehindBy).hasMessageContaining("left-behind-by is corrupt");
         Files.writeString(state.resolve("recovery-order"), "x");

@@ -5,9 +5,11 @@ import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
+import io.quorate.agent.os.StateFile;
 import io.quorate.common.ProblemCode;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -213,7 +215,9 @@ public final class DataIncarnation {
     }
 
     private Optional<IncarnationRecord> recorded() throws IOException {
-        Matcher matcher = RECORD.matcher(Files.readString(files.incarnation()).strip());
+        Matcher matcher = RECORD.matcher(StateFile.text(files.incarnation(), StandardCharsets.UTF_8)
+                .orElse("")
+                .strip());
         return matcher.matches()
                 ? DirectoryIdentity.parse(matcher.group(4))
                         .map(identity -> new IncarnationRecord(

@@ -35,7 +35,8 @@ public final class DetachRecord {
      */
     public void write(ControlData control) throws IOException {
         if (DataDirectoryProbe.exists(files.incarnation())) {
-            String incarnation = Files.readString(files.incarnation()).strip();
+            String incarnation =
+                    StateFile.text(files.incarnation(), UTF_8).orElse("").strip();
             writer.write(files.detachRecord(), digest() + "\n" + control.checkpoint() + "\n" + incarnation + "\n");
         } else {
             delete();

@@ -1,9 +1,10 @@
 package io.quorate.agent.postgres.datadir;
 
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.StateFile;
 import io.quorate.consensus.model.Epoch;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -28,9 +29,10 @@ public record PendingRestore(Path directory, long system, Epoch epoch) {
         if (!DataDirectoryProbe.exists(file)) {
             return Optional.empty();
         }
-        Matcher fields = FORMAT.matcher(Files.readString(file));
+        Matcher fields =
+                FORMAT.matcher(StateFile.text(file, StandardCharsets.UTF_8).orElse(""));
         if (!fields.matches()) {
-            throw new IOException(file + " is damaged; delete it, and run the restore again");
+            throw new IOException(file + " is damaged; delete it with 'rm " + file + "', and run the restore again");
         }
         return Optional.of(new PendingRestore(
                 Path.of(fields.group(3)),

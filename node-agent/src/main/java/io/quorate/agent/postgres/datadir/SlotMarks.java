@@ -162,7 +162,7 @@ public final class SlotMarks {
 
     private static Optional<Map.Entry<String, String>> parse(String line) {
         int blank = line.indexOf(' ');
-        return blank > 0
+        return blank > 0 && line.matches("\\S+ [0-9]{1,19}|[^.]+ .*")
                 ? Optional.of(Map.entry(line.substring(0, blank), line.substring(blank + 1)))
                 : Optional.empty();
     }

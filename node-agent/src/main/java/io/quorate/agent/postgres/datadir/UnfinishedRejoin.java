@@ -1,7 +1,9 @@
 package io.quorate.agent.postgres.datadir;
 
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.StateFile;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -59,7 +61,11 @@ public final class UnfinishedRejoin {
     /** Reads the resume state from the marker. An unreadable marker has no state, so the data directory is cloned. */
     private static Optional<String> readResumeState(Path marker) {
         try {
-            return Files.readString(marker).lines().skip(1).findFirst();
+            return StateFile.text(marker, StandardCharsets.UTF_8)
+                    .orElse("")
+                    .lines()
+                    .skip(1)
+                    .findFirst();
         } catch (IOException absentOrUnreadable) {
             return Optional.empty();
         }
@@ -74,7 +80,11 @@ public final class UnfinishedRejoin {
     public Optional<String> operation() throws IOException {
         return Files.notExists(marker)
                 ? Optional.empty()
-                : Optional.of(Files.readString(marker).lines().findFirst().orElse(""));
+                : Optional.of(StateFile.text(marker, StandardCharsets.UTF_8)
+                        .orElse("")
+                        .lines()
+                        .findFirst()
+                        .orElse(""));
     }
 
     public boolean isUnderWay() {

@@ -1,6 +1,7 @@
 package io.quorate.agent.upgrade.staging;
 
 import io.quorate.agent.fencing.StandingFence;
+import io.quorate.agent.os.StateFile;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -13,6 +14,7 @@ import io.quorate.agent.postgres.rejoin.RetainedDirectories;
 import io.quorate.agent.postgres.rejoin.RetainedRejoinData;
 import io.quorate.agent.postgres.slots.SeenSlots;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -265,8 +267,12 @@ public final class ReplacementDirectories {
         RetainedRejoinData.remove(fresh.data());
     }
 
+    /** Reads the progress. If it is damaged, the new data may be in the Raft log, and must be retained otherwise. */
     private String read() throws IOException {
-        return Files.readString(progress).strip();
+        return StateFile.text(progress, StandardCharsets.UTF_8)
+                .map(String::strip)
+                .filter(text -> text.startsWith(MAKING) || text.startsWith(MADE))
+                .orElse(MADE + BACK);
     }
 
     private void logInfo(String what) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.quorate.agent.fencing.StandingFence;
 import io.quorate.agent.observation.FlushedWal;
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.FileFault;
 import io.quorate.agent.os.FileOwner;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.Incarnation;
@@ -72,6 +73,11 @@ class DataIncarnationTest {
         assertThat(storedPosition()).contains(new FlushedWal(id, -7, discardedFrom, true));
 
         byte[] intact = Files.readAllBytes(files.flushedWal());
+        FileFault.FLIPPED_BIT.applyTo(files.flushedWal());
+        assertThat(storedPosition()).contains(new FlushedWal(id, -7, discardedFrom, true));
+
+        // A new file has no checksum and no copy.
+        Files.delete(files.flushedWal());
         for (int i = 0; i < intact.length; i++) {
             Files.write(files.flushedWal(), Arrays.copyOf(intact, i));
             assertThat(storedPosition()).isEmpty();
@@ -95,7 +101,10 @@ class DataIncarnationTest {
 
         Files.delete(files.incarnation());
         String second = incarnation.read().orElseThrow();
-        Files.writeString(files.incarnation(), "\0\0\0\0");
+        FileFault.FLIPPED_BIT.applyTo(files.incarnation());
+        assertThat(ofRestartedAgent().read()).as("from the copy").contains(second);
+        Files.delete(files.incarnation());
+        Files.write(files.incarnation(), new byte[] {0, -1});
         String third = ofRestartedAgent().read().orElseThrow();
 
         assertThat(second).isNotEqualTo(first);
@@ -185,6 +194,7 @@ class DataIncarnationTest {
 
         assertThat(ofRestartedAgent().read()).contains(id);
         assertThat(ofRestartedAgent().isOfThisDirectory()).isTrue();
+        Files.delete(files.incarnation());
         Files.writeString(files.incarnation(), "\0\0\0\0");
         assertThat(incarnation.isOfThisDirectory())
                 .as("the record is corrupt, not removed")
