@@ -92,8 +92,8 @@ final class StandbyActions {
     }
 
     /**
-     * Points the standby at the primary or its upstream. An unreadable promise file forbids following a new primary, but the Raft log
-     * shows that this epoch is later than any promise, so the promise is written again. A WAL receiver that has not
+     * Points the standby at the primary or its upstream. After a failure, the promise for this epoch is made again, and
+     * the server decides whether it may replace an unreadable one. A WAL receiver that has not
      * been stopped is left running, because commits may be waiting for it and it can continue without a stop.
      */
     boolean follow(NodeView view) {

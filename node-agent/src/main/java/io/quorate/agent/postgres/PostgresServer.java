@@ -127,7 +127,8 @@ public interface PostgresServer {
      * Points a running standby at an upstream with a reload, and admits read-only clients. The standby uses this node's
      * replication slot and an application name with the upstream's epoch. Fails if the epoch is older than the promised
      * one, or if the promise cannot be read. In the latter case, if the server already follows that upstream in this
-     * epoch, the unreadable promise is replaced with one for this epoch instead. This method is idempotent.
+     * epoch, or the cluster state shows that no election relies on the promise, it is replaced with one for this epoch
+     * instead. This method is idempotent.
      *
      * @param upstream the holder of the current lease according to a Raft log that has caught up, so this node has
      *     never promised a later epoch

@@ -73,7 +73,7 @@ public final class LiveSettings {
         this.files = files;
         this.userFiles = userFiles;
         this.writer = writer;
-        this.promise = new PromiseFile(files.promise(), writer);
+        this.promise = new PromiseFile(files.promise(), writer, settings.node(), cluster);
     }
 
     /**

@@ -1,65 +1,116 @@
 package io.quorate.agent.postgres.config;
 
+import io.quorate.agent.os.Checksums;
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.StateFile;
 import io.quorate.agent.postgres.ReceiverPromise;
 import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.datadir.LatestClusterState;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Lease;
+import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Stores this node's promise: the epoch below which it no longer accepts WAL from any primary. The promise was reported
  * to other nodes together with a WAL position, and they elected a primary based on it. It therefore survives process
- * and machine restarts, and never decreases.
+ * and machine restarts, and never decreases. If the file is corrupt or lost, the promise is unknown, and forbids every
+ * epoch.
  */
 public final class PromiseFile {
+    private static final Logger LOG = LoggerFactory.getLogger(PromiseFile.class);
     private static final Pattern FORM = Pattern.compile(
             "nothing before epoch ([0-9]{1,19})(?:, until the lease before has more than ([0-9]{1,18}) renewals)?\\.\n");
 
     private final Path file;
     private final DurableFiles writer;
+    private final NodeId self;
+    private final LatestClusterState cluster;
 
-    PromiseFile(Path file, DurableFiles writer) {
+    /** The lease at the time when an unknown promise first kept this node from streaming. */
+    private Optional<Lease> blockedAt = Optional.empty();
+
+    PromiseFile(Path file, DurableFiles writer, NodeId self, LatestClusterState cluster) {
         this.file = file;
         this.writer = writer;
+        this.self = self;
+        this.cluster = cluster;
     }
 
-    /**
-     * Raises the promise to the given epoch permanently. A corrupt file may have contained any promise, so the new
-     * promise replaces it.
-     */
+    /** Raises the promise to the given epoch permanently. */
     public void raise(Epoch epoch) throws IOException {
         raise(ReceiverPromise.permanent(epoch));
     }
 
-    /** Raises the promise, which may be a conditional one made on a suspicion. A corrupt file is replaced. */
-    public void raise(ReceiverPromise promise) throws IOException {
+    /**
+     * Raises the promise, which may be a conditional one made on a suspicion. An unknown promise is replaced only by one
+     * for an epoch that has not been granted yet. Otherwise it stays unknown, which forbids more than the new one would.
+     */
+    public synchronized void raise(ReceiverPromise promise) throws IOException {
         StoredPromise stored = read();
-        if (stored.isCorrupt() || promise.isStrongerThan(stored.promise())) {
-            writer.write(file, "nothing before epoch " + promise + ".\n");
+        Epoch granted = cluster.get().map(ClusterState::lastEpoch).orElse(Epoch.NONE);
+        if (stored.isCorrupt() ? promise.epoch().compareTo(granted) > 0 : promise.isStrongerThan(stored.promise())) {
+            write(promise);
         }
     }
 
-    /** Replaces the file only if it is corrupt. The caller must know that no later epoch was promised. */
-    public void replaceIfCorrupt(Epoch epoch) throws IOException {
+    /** Replaces the file only if it is corrupt. The caller must know that no election relies on a later promise. */
+    public synchronized void replaceIfCorrupt(Epoch epoch) throws IOException {
         if (read().isCorrupt()) {
-            raise(epoch);
+            write(ReceiverPromise.permanent(epoch));
+            LOG.atWarn().addKeyValue("epoch", epoch).log("replaced the corrupt or missing promise file {}", file);
         }
     }
 
-    /** Fails the operation if streaming from the given upstream would break the promise. */
-    public void requireAllowed(Upstream upstream) throws IOException, OperationFailed {
+    private void write(ReceiverPromise promise) throws IOException {
+        writer.write(file, "nothing before epoch " + promise + ".\n");
+        blockedAt = Optional.empty();
+    }
+
+    /**
+     * Returns true if this node may stream in the epoch whatever it has promised, because it has left the synchronous
+     * standbys. With strict durability it may be unable to leave them, so a further renewal suffices there: the lease
+     * had not ended when the promise was lost, and the renewal voids every promise from a suspicion.
+     */
+    private boolean mayForget(ClusterState state, Epoch epoch) {
+        Optional<Lease> lease = state.lease().filter(held -> held.epoch().equals(epoch) && !held.isSuspected());
+        if (lease.isEmpty()) {
+            return state.isFollowing();
+        }
+        Lease first = blockedAt.filter(earlier -> earlier.epoch().equals(epoch)).orElse(lease.get());
+        blockedAt = Optional.of(first);
+        boolean isSynchronous =
+                state.sync().filter(sync -> sync.members().containsKey(self)).isPresent();
+        return !isSynchronous
+                || (state.activeSettings().durability() != Durability.QUORUM
+                        && lease.get().renewals() > first.renewals());
+    }
+
+    /** Fails the operation if streaming from the given upstream would or could break the promise. */
+    public synchronized void requireAllowed(Upstream upstream) throws IOException, OperationFailed {
         StoredPromise stored = read();
         if (stored.isCorrupt()) {
-            throw new OperationFailed("cannot stream from node " + upstream.node() + ": this node's promise file "
-                    + file + " is corrupt, and blocks every epoch until the agent next stops the WAL receiver");
+            Optional<ClusterState> state = cluster.get();
+            if (state.isEmpty() || !mayForget(state.get(), upstream.epoch())) {
+                throw new OperationNotStarted("cannot stream from node " + upstream.node()
+                        + ": this node's promise file "
+                        + file + " is corrupt or missing; the agent replaces it when the node has left the synchronous"
+                        + " standbys, or in the next election");
+            }
+            replaceIfCorrupt(upstream.epoch());
+            return;
         }
         if (!stored.promise().allows(upstream)) {
             throw new OperationFailed("cannot stream from node " + upstream.node() + " as primary of epoch "
@@ -69,13 +120,14 @@ public final class PromiseFile {
     }
 
     private StoredPromise read() throws IOException {
-        byte[] bytes;
+        String text;
         try {
-            bytes = Files.readAllBytes(file);
-        } catch (NoSuchFileException noPromiseYet) {
-            return new StoredPromise(Optional.of(ReceiverPromise.permanent(Epoch.NONE)));
+            text = StateFile.text(file, StandardCharsets.ISO_8859_1).orElse("");
+        } catch (NoSuchFileException missing) {
+            return new StoredPromise(
+                    Checksums.hasExisted(file) ? Optional.empty() : Optional.of(ReceiverPromise.permanent(Epoch.NONE)));
         }
-        Matcher matcher = FORM.matcher(new String(bytes, StandardCharsets.ISO_8859_1));
+        Matcher matcher = FORM.matcher(text);
         if (!matcher.matches()) {
             return new StoredPromise(Optional.empty());
         }

@@ -4,32 +4,46 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.agent.os.Checksums;
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.FileFault;
 import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.postgres.ReceiverPromise;
 import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.datadir.LatestClusterState;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.consensus.model.ClusterSettings;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class PromiseFileTest {
     @TempDir
     Path directory;
 
+    private final LatestClusterState cluster = new LatestClusterState();
     private Path file;
     private PromiseFile promise;
 
     @BeforeEach
     void open() {
         file = directory.resolve("promise");
-        promise = new PromiseFile(file, DurableFiles.ownedBy(FileOwner.of(directory)));
+        promise = new PromiseFile(file, DurableFiles.ownedBy(FileOwner.of(directory)), ClusterStates.NODE_C, cluster);
     }
 
     @Test
@@ -55,8 +69,9 @@ class PromiseFileTest {
                 "nothing before epoch 9",
                 "nothing before epoch x.\n",
                 "nothing before epoch 9999999999999999999.\n")) {
+            Files.deleteIfExists(file);
             Files.writeString(file, text);
-            assertForbidden(Long.MAX_VALUE, "until the agent next stops the WAL receiver");
+            assertForbidden(Long.MAX_VALUE, "is corrupt or missing");
 
             promise.raise(new Epoch(3));
             assertForbidden(2, "before epoch 3");
@@ -86,6 +101,67 @@ class PromiseFileTest {
 
         assertThat(file).hasContent("nothing before epoch 8.");
         assertThatThrownBy(() -> promise.requireAllowed(renewed(7, 46))).isInstanceOf(OperationFailed.class);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void an_unknown_promise_binds_until_the_node_has_left_the_synchronous_standbys(FileFault fault) throws IOException {
+        ClusterState state = damage(fault, ClusterStates.quorum(ClusterStates.healthy()));
+        promise.raise(ClusterStates.EPOCH);
+        cluster.set(afterRenewal(state));
+        assertForbidden(1, file.toString());
+
+        cluster.set(state.change()
+                .sync(Optional.of(ClusterStates.established(Map.of(), 0)))
+                .build());
+        assertForbidden(0, file.toString());
+        assertAllowed(1);
+        assertThat(file).hasContent("nothing before epoch 1.");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void an_unknown_promise_is_replaced_in_the_next_election(FileFault fault) throws IOException {
+        ClusterState state = damage(fault, ClusterStates.quorum(ClusterStates.expired()));
+
+        promise.raise(state.lastEpoch().next());
+
+        assertForbidden(1, "before epoch 2");
+        assertAllowed(2);
+    }
+
+    @Test
+    void with_strict_durability_an_unknown_promise_binds_until_a_renewal_without_a_suspicion() throws IOException {
+        ClusterSettings strict = new ClusterSettings(
+                Duration.ofSeconds(6), Duration.ofSeconds(1), Duration.ofSeconds(1), Durability.STRICT, 1, 0);
+        ClusterState renewed = afterRenewal(damage(
+                FileFault.ZEROED,
+                ClusterStates.quorum(ClusterStates.healthy())
+                        .change()
+                        .settings(strict)
+                        .build()));
+
+        cluster.set(
+                renewed.change().lease(renewed.lease().map(Lease::suspected)).build());
+        assertForbidden(1, file.toString());
+        cluster.set(afterRenewal(renewed));
+        assertAllowed(1);
+    }
+
+    private ClusterState damage(FileFault fault, ClusterState state) throws IOException {
+        promise.raise(ClusterStates.EPOCH);
+        fault.applyTo(file);
+        Checksums.repairIn(directory);
+        open();
+        cluster.set(state);
+        assertForbidden(1, file.toString());
+        return state;
+    }
+
+    private static ClusterState afterRenewal(ClusterState state) {
+        return state.change()
+                .lease(state.lease().map(lease -> lease.renewed(Optional.empty(), lease.duration())))
+                .build();
     }
 
     private static Upstream renewed(long epoch, long renewals) {
