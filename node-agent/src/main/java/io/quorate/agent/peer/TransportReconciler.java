@@ -70,7 +70,12 @@ public final class TransportReconciler implements AutoCloseable {
             // Require two consecutive checks, because a node that has just found a leader is still applying the entries
             // that it missed.
             boolean knowsNow = knowsMembers.getAsBoolean();
-            problem = transport.advance(others, knowsNow && knewMembers);
+            Optional<String> found = transport.advance(others, knowsNow && knewMembers);
+            if (!found.equals(problem)) {
+                // The status cannot show the problem while the other agents reject this agent's reports.
+                found.ifPresent(message -> LOG.atInfo().log(message));
+            }
+            problem = found;
             knewMembers = knowsNow;
             if (transport.stage() != before) {
                 LOG.atInfo().log("all agents use TLS; plaintext connections are now rejected");

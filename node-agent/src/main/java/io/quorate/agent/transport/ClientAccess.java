@@ -63,6 +63,7 @@ public final class ClientAccess {
                 Files.readAllLines(file, StandardCharsets.ISO_8859_1).forEach(line -> access.load(file, line));
             }
         } catch (IOException e) {
+            access.isComplete = false;
             LOG.atWarn()
                     .log("could not read file {}; the revocations are taken from the Raft log: {}", file, e.toString());
         }
@@ -75,6 +76,7 @@ public final class ClientAccess {
         if (fields.matches()) {
             revocations.add(new Revocation(fields.group(1), fields.group(3), Long.parseLong(fields.group(2)), ""));
         } else {
+            isComplete = false;
             LOG.atWarn().log("ignored an invalid line in file {}; the revocations are taken from the Raft log", from);
         }
     }

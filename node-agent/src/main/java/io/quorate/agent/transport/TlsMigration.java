@@ -37,9 +37,13 @@ final class TlsMigration {
             DurableFiles.ofAgent().makeDirectory(stateDirectory);
             migration.persist(TlsMigrationStage.DONE);
         }
-        // Any other content means that the file is corrupt. Accepting both protocols is always safe.
-        migration.persisted = StateFile.ignoreIfDamaged(migration.file, ISO_8859_1, TlsMigration::parse)
-                .orElse(TlsMigrationStage.LISTENS);
+        Optional<TlsMigrationStage> stored = StateFile.ignoreIfDamaged(migration.file, ISO_8859_1, TlsMigration::parse);
+        if (stored.isPresent()) {
+            migration.persisted = stored.get();
+        } else if (Files.exists(stateDirectory.resolve("tls").resolve(LocalTransport.OPERATOR_FILE))) {
+            // The stage is lost, but only an agent that has completed the migration writes this certificate.
+            migration.persist(TlsMigrationStage.DONE);
+        }
         migration.stage = migration.persisted;
         return migration;
     }
@@ -94,7 +98,7 @@ final class TlsMigration {
     }
 
     private static Optional<TlsMigrationStage> parse(String text) {
-        return Stream.of(TlsMigrationStage.DIALS, TlsMigrationStage.DONE)
+        return Stream.of(TlsMigrationStage.LISTENS, TlsMigrationStage.DIALS, TlsMigrationStage.DONE)
                 .filter(stage -> fileText(stage).equals(text.strip()))
                 .findFirst();
     }
