@@ -14,6 +14,7 @@ import io.quorate.agent.node.DetachedNode;
 import io.quorate.agent.node.LocalServer;
 import io.quorate.agent.node.LocalServers;
 import io.quorate.agent.node.NodeShutdown;
+import io.quorate.agent.node.StateCheck;
 import io.quorate.agent.os.scheduling.ProtectionMethod;
 import io.quorate.agent.pki.IdentityException;
 import io.quorate.agent.postgres.LocalSocket;
@@ -103,6 +104,14 @@ public final class AgentRun {
                     AgentExit.PRECONDITION,
                     "another agent is already running for node " + config.node()
                             + ", or 'quorate-agent stop' is stopping the processes that an agent left behind");
+        }
+        Optional<StateCheck.Damage> damage = StateCheck.run(config);
+        if (damage.isPresent()) {
+            return damage.get().needsFence() && !StateCheck.fence(config)
+                    ? refuse(
+                            AgentExit.FENCED,
+                            SERVER_STILL_RUNNING + "; " + damage.get().message())
+                    : refuse(AgentExit.NOT_FOUNDED, damage.get().message());
         }
         DetachedNode detached = new DetachedNode(config, this::printMessage);
         Optional<AgentExit> before = detached.finish();

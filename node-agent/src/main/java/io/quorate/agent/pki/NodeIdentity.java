@@ -1,8 +1,10 @@
 package io.quorate.agent.pki;
 
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.StateFile;
 import io.quorate.agent.pki.Caller.Role;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -76,6 +78,35 @@ public final class NodeIdentity {
                 + CertificateAuthority.KEY + " is not in the secrets directory");
     }
 
+    /** Returns a message with the repair command if the node's file is damaged and cannot be created again. */
+    public static Optional<String> damage(Path directory, Path secrets) throws IOException {
+        Path file = fileIn(directory);
+        Path key = secrets.resolve(CertificateAuthority.KEY);
+        boolean isNeeded = CertificateAuthority.existsIn(secrets) && Files.notExists(key);
+        // The directory has other files only after a start with a certificate.
+        boolean isLost = Files.notExists(file) && Files.exists(directory.resolve("revocations"));
+        return isNeeded && (isLost || (Files.isReadable(file) && !isIntact(file)))
+                ? Optional.of("file " + file + " is missing or corrupt. To create it again, the agent needs the key of"
+                        + " the certificate authority for one start. Run as the agent's user: install -m 600 KEY_FILE "
+                        + key)
+                : Optional.empty();
+    }
+
+    private static boolean isIntact(Path file) throws IOException {
+        try {
+            return isPair(KeyFile.parse(
+                    StateFile.text(file, StandardCharsets.ISO_8859_1).orElse(""), FILE));
+        } catch (IdentityException damaged) {
+            return false;
+        }
+    }
+
+    private static boolean isPair(KeyFile file) {
+        return file.keys().size() == 1
+                && !file.certificates().isEmpty()
+                && KeyFile.belongsTo(file.keys().get(0), file.certificates().get(0));
+    }
+
     /**
      * Switches to the given certificate authority for all later handshakes. The node gets a new certificate if the
      * signing key has changed.
@@ -118,9 +149,7 @@ public final class NodeIdentity {
     private static NodeKeyManager loadExisting(
             KeyFile file, CertificateAuthority authority, TrustVerifier trust, Caller self, Path path)
             throws IdentityException {
-        if (file.keys().size() != 1
-                || file.certificates().isEmpty()
-                || !KeyFile.belongsTo(file.keys().get(0), file.certificates().get(0))) {
+        if (!isPair(file)) {
             throw new IdentityException(
                     "file " + path + " does not contain a key and its certificate: remove it, and put "
                             + CertificateAuthority.KEY + " in the secrets directory for one start");

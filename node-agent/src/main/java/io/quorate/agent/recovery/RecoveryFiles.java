@@ -2,6 +2,7 @@ package io.quorate.agent.recovery;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.quorate.agent.os.DamagedFileException;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.StateFile;
 import java.io.IOException;
@@ -35,6 +36,26 @@ public final class RecoveryFiles {
         return !Files.notExists(order) || !Files.notExists(leftBehind);
     }
 
+    /**
+     * Returns a message with the repair command if a file is damaged. The command removes the file first, because a
+     * write in place would keep the old checksum.
+     */
+    public Optional<String> damage() {
+        String hint = "Copy it from another member: rm " + order + " && scp MEMBER:" + order + " " + order;
+        try {
+            Optional<RecoveryOrder> unused = readOrder();
+            hint = "Write the number of the cluster's last quorum recovery, which the second line of recovery-order"
+                    + " shows on a running member: rm " + leftBehind + " && echo NUMBER > " + leftBehind;
+            int unusedNumber = readLeftBehindBy();
+            return Optional.empty();
+        } catch (DamagedFileException e) {
+            return Optional.of(e.getMessage() + ". " + hint);
+        } catch (IOException mayBeTemporary) {
+            // The start reads the files again, and fences the node if that fails.
+            return Optional.empty();
+        }
+    }
+
     Path orderFile() {
         return order;
     }
@@ -48,7 +69,7 @@ public final class RecoveryFiles {
         try {
             return RecoveryOrder.parse(text);
         } catch (RecoveryRefusal e) {
-            throw new IOException(order + ": " + e.getMessage(), e);
+            throw new DamagedFileException(order, String.valueOf(e.getMessage()));
         }
     }
 
