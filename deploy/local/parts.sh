@@ -76,7 +76,7 @@ parts_by_subject() {
     slow_part rebuilds '*Rebuild*IT,AbandonedStandbyIT,LargeCatchUpIT,PermanentSlotsIT,LogicalReplicationIT,RefusalIT'
     slow_part membership BootstrapIT,InvitationIT,MembershipIT,AddressesIT,RecoverQuorumIT,RaftRepairIT
     slow_part maintenance InPlaceRestartIT,RollingRestartIT,SettingsIT,MaintenanceIT,PauseIT,ScheduleIT,StopNodeIT
-    slow_part "disks and load" FullDiskIT,SlowDiskIT,RefusingPrimaryIT,LargeSwitchoverIT,LargeCatalogIT
+    slow_part "disks and load" FullDiskIT,SlowDiskIT,StateFileMatrixIT,DamagedStateIT,RefusingPrimaryIT,LargeSwitchoverIT,LargeCatalogIT
     slow_part adoption AdoptionIT,AdoptionCheckIT,AdoptedSettingsIT,ReleaseIT,HurriedOwnerIT,StandaloneServerIT
     needs_root=yes prepare='ensure curl repmgr' slow_part migrations MigrationIT
     slow_part security AccessIT,SupportBundleIT,CertificateAuthorityIT,TlsChangeoverIT,EncryptionIT,LocalConnectionsIT
