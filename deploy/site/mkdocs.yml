@@ -85,6 +85,7 @@ nav:
       - repair/rebuild-standby.md
       - repair/raft-log.md
       - repair/lost-majority.md
+      - repair/state-files.md
       - repair/retained-data.md
   - Reference:
       - reference/clusterctl.md
