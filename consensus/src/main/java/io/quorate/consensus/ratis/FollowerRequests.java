@@ -40,6 +40,7 @@ final class FollowerRequests {
 
     private final RaftServer.Division division;
     private final RaftLog log;
+    private final long committedAtStart;
     private final MarkerWriter marker;
     private final LogEvents events;
     private final BooleanSupplier canRepair;
@@ -59,6 +60,7 @@ final class FollowerRequests {
     FollowerRequests(RaftServer.Division division, MarkerWriter marker, LogEvents events, BooleanSupplier canRepair) {
         this.division = division;
         this.log = division.getRaftLog();
+        this.committedAtStart = log.getLastCommittedIndex();
         this.marker = marker;
         this.events = events;
         this.canRepair = canRepair;
@@ -95,6 +97,10 @@ final class FollowerRequests {
 
     /** Stores a chunk of a snapshot, and flushes a complete snapshot before it is acknowledged. */
     CompletableFuture<InstallSnapshotReplyProto> install(InstallSnapshotRequestProto request) throws IOException {
+        // The snapshot must be compared with the whole committed history that it replaces.
+        if (division.getInfo().getLastAppliedIndex() < committedAtStart) {
+            throw new IOException(division.getId() + " is still replaying its own log");
+        }
         acquire();
         try {
             awaitStored();
