@@ -155,7 +155,7 @@ running() { ! is_running "$1" || echo "$1"; }
 # What of our environment is for the agent: its settings and options, but not what these scripts are told.
 agent_environment() {
     local name
-    for name in $(compgen -e QUORATE_); do
+    for name in $(compgen -e QUORATE_) $(compgen -e PG_CLUSTER_CONF_ROOT); do
         case $name in
             QUORATE_LOCAL_*) ;;
             *) printf '%s=%s\0' "$name" "${!name}" ;;

@@ -87,6 +87,7 @@ final class LocalCluster implements AutoCloseable {
         if (!REQUESTED_VERSION.containsValue("")) {
             environment.putAll(REQUESTED_VERSION);
         }
+        environment.put("PG_CLUSTER_CONF_ROOT", location.folder() + "/no-debian-clusters");
         environment.put("HOME", location.folder().toString());
         environment.put("JAVA_HOME", requireNonNull(System.getProperty("java.home")));
         environment.put(ARCHIVE, programs.toString());
