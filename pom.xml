@@ -657,7 +657,7 @@
     <profile>
       <id>sample</id>
       <properties>
-        <excluded.unit-tests>slow,exhaustive</excluded.unit-tests>
+        <excluded.unit-tests>slow,lengthy</excluded.unit-tests>
       </properties>
       <build>
         <plugins>

@@ -8,7 +8,7 @@ chosen_parts=() names_of_parts=()
 # Beside the one that is installed, which every change meets.
 postgresql_versions=(13 14 16 17 18)
 has_image=''
-# The quick tests run fewer seeds in the unit tests with the tag "sampled", and omit those with the tag "exhaustive".
+# The quick tests run fewer seeds in the unit tests with the tag "sampled", and omit those with the tag "lengthy".
 quick_tests=("quick tests" -Dincluded.integration-tests=quick -T2 -Psample)
 no_unit_tests=(-Dtest=None -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false)
 # Selects the tests in containers that do not run on every change.
@@ -57,7 +57,7 @@ parts_for_every_change() {
     local rest=-Dexcluded.integration-tests=slow,quick
     QUORATE_LOCAL_STYLE=here goals='test-compile spotless:check' part "every change: style"
     # No names are given here, because ProtocolModelIT would then check the model even if it has not changed.
-    part "every change: components" -pl node-agent,client -am '-Dincluded.unit-tests=sampled|exhaustive' "$rest"
+    part "every change: components" -pl node-agent,client -am '-Dincluded.unit-tests=sampled|lengthy' "$rest"
     test_part "every change: real nodes" deploy 'io/quorate/deploy/**/*IT' "$rest"
     needs_root=yes prepare=prepare_image test_part "every change: containers" chaos-tests 'io/quorate/chaos/**/*IT' -Pchaos-smoke "$rest"
 }

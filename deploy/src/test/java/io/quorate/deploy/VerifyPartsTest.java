@@ -186,7 +186,7 @@ class VerifyPartsTest {
                 .filteredOn(line -> !line.contains("-Dtest=None"))
                 .singleElement()
                 .asString()
-                .contains("-Dincluded.unit-tests=sampled|exhaustive")
+                .contains("-Dincluded.unit-tests=sampled|lengthy")
                 .doesNotContain("-Psample");
     }
 

@@ -15,8 +15,10 @@ import io.quorate.proto.v1.ReinitServerReply;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("lengthy")
 class ReinitCommandTest {
     private static final String OLD = "00000000000000b1";
 

@@ -45,7 +45,7 @@ class RandomWalkTest {
 
     private static final ClusterCommand END = new ClusterCommand.FinishClusterRelease(NODE_A, EPOCH, Optional.empty());
 
-    @Tag("exhaustive")
+    @Tag("lengthy")
     @Test
     void whatever_is_proposed_the_invariants_hold_and_the_replicas_agree() throws CodecException {
         Set<Class<?>> applied = new HashSet<>(Set.of(RECOVERY.getClass(), END.getClass()));

@@ -68,7 +68,6 @@ class CutIT {
         }
     }
 
-    @Tag("quick")
     @Test
     void a_partitioned_primary_acknowledges_nothing_and_is_not_writable_beyond_its_lease()
             throws SQLException, IOException {

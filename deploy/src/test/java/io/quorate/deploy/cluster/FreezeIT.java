@@ -25,7 +25,6 @@ class FreezeIT {
 
     private static final int CLIENTS = 3;
 
-    @Tag("quick")
     @ParameterizedTest(allowZeroInvocations = true)
     @ArgumentsSource(Rounds.class)
     void postgresql_whose_agent_is_frozen_is_gone_before_another_node_is_writable(int round, Incident incident)

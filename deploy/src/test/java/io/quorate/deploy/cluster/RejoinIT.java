@@ -18,7 +18,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class RejoinIT {
     private static final String WAL_ON_DISK = "SELECT pg_current_wal_flush_lsn()";
 
-    @Tag("quick")
     @Test
     void a_primary_with_unreplicated_rows_is_rewound_before_it_follows(Incident incident) throws SQLException {
         LocalCluster cluster = incident.cluster();

@@ -22,8 +22,10 @@ import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("lengthy")
 final class SwitchoverStreamTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     private static final Switchover REQUEST = aToB(1);

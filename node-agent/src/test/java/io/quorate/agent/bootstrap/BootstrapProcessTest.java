@@ -17,6 +17,7 @@ import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests the bootstrap over real gRPC on loopback, with three nodes that have their own directories and are started,
  * wiped and restarted.
  */
+@Tag("lengthy")
 class BootstrapProcessTest {
     private static final Duration LONG_TIMEOUT = Duration.ofSeconds(40);
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.TestInstance.Lifecycle;
  * decisions are computed once, because computing them costs far more than checking them.
  */
 @TestInstance(Lifecycle.PER_CLASS)
-@Tag("exhaustive")
+@Tag("lengthy")
 class NodeRulesExhaustiveTest {
     /** The decisions, in the order in which {@link FactSpace} visits the facts. */
     private final List<NodeDecision> decisions = decideEverywhere();

@@ -12,9 +12,11 @@ import io.quorate.consensus.model.Epoch;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks when a crashed primary is restarted in place, and that a restart that does not succeed ends in a failover. */
+@Tag("lengthy")
 class CrashScenarioTest {
     private static final Duration SOON = Duration.ofSeconds(10);
     private static final Duration TIMEOUT = Duration.ofSeconds(8);

@@ -7,9 +7,11 @@ import io.quorate.agent.observation.ServerRequest;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests a standby with delayed replay: elections do not wait for it, and it is not mistaken for a diverged standby. */
+@Tag("lengthy")
 class DelayedReplayScenarioTest {
     private static final Duration SOON = Duration.ofSeconds(5);
 

@@ -9,9 +9,11 @@ import io.quorate.common.OperationKind;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests how a standby starts following its primary, and what must not interrupt that. */
+@Tag("lengthy")
 class FollowScenarioTest {
     private static final Duration SOON = Duration.ofSeconds(5);
 

@@ -16,9 +16,11 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a switchover in a pause ends with a primary that all standbys follow, and with the pause in force. */
+@Tag("lengthy")
 class PausedSwitchoverScenarioTest {
     private static final Duration SOON = Duration.ofSeconds(15);
 

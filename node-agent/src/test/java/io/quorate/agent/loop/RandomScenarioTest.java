@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
  * Injects faults in random order and then heals them all. {@link SafetyCheck} must find no violation, and a primary
  * must serve afterwards. A seed repeats the same faults, but not the timing of the threads.
  */
-@Tag("exhaustive")
+@Tag("lengthy")
 class RandomScenarioTest {
     private static final int FAULTS = 25;
     private static final List<Step> FAILING = List.of(Step.START, Step.CUT, Step.PROMOTE, Step.ADMIT);

@@ -11,9 +11,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the scenarios in which an operator stops a whole node. */
+@Tag("lengthy")
 class StopScenarioTest {
     private static final Duration SOON = Duration.ofSeconds(4);
     private static final Duration LIMIT = Duration.ofSeconds(60);

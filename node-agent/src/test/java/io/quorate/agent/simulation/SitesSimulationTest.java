@@ -21,11 +21,13 @@ import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Simulates clusters with sites, cascading standbys and read replicas. {@code -Dsites.runs} sets the number of runs. */
 @ExtendWith(SuppressAgentLogs.class)
+@Tag("lengthy")
 class SitesSimulationTest {
     private static final long SECOND = 1000 * Dice.MS;
     private static final int RUNS = Integer.getInteger("sites.runs", 20);

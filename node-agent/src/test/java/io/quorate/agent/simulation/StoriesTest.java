@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Checks that the scenario traces in {@code node-agent/traces} match what the code does. */
 @ExtendWith(SuppressAgentLogs.class)
+@Tag("lengthy")
 class StoriesTest {
     private static final String REWRITE =
             "mvn -pl node-agent -am test -Dtest=StoriesTest -Dstories.rewrite=true -Dsurefire.failIfNoSpecifiedTests=false";

@@ -6,8 +6,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("lengthy")
 class RedactionTest {
     private final WordFilter words = new WordFilter();
     private final ConfigFilter config = new ConfigFilter(words);

@@ -33,10 +33,12 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests which clients the Raft port accepts, with real sockets, real certificates and Ratis. */
+@Tag("lengthy")
 class RaftPortTest {
     /** The HTTP/2 connection preface with an empty SETTINGS frame. A server responds with its own settings. */
     private static final byte[] HTTP2_PREFACE =

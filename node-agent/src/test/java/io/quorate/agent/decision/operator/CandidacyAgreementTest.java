@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
 import org.assertj.core.api.AbstractBooleanAssert;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Test;
  * random clusters, against what the coordinator and the state machine actually do ({@link PrimaryChangeSimulation}). The seed in a
  * failure message reproduces the cluster.
  */
+@Tag("lengthy")
 final class CandidacyAgreementTest {
     private static final int CLUSTERS = 3000;
 

@@ -35,7 +35,7 @@ class SyncPlanInterruptionTest {
     private static final Incarnation SECOND = new Incarnation("0000000000000002");
     private static final Set<NodeId> OTHER_DATA_NODES = Set.of(node(0), node(1), node(2), node(3));
 
-    @Tag("exhaustive")
+    @Tag("lengthy")
     @Test
     void four_standbys_come_and_go_with_one_to_three_acknowledgements() {
         Exploration exploration = new Exploration(SyncPlan::next, wishes(4, false, 3));
@@ -44,7 +44,7 @@ class SyncPlanInterruptionTest {
         assertThat(exploration.visited).hasSizeGreaterThan(1000);
     }
 
-    @Tag("exhaustive")
+    @Tag("lengthy")
     @Test
     void three_standbys_lose_their_directories_and_ask_to_leave() {
         Exploration exploration = new Exploration(SyncPlan::next, wishes(3, true, 2));

@@ -22,6 +22,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that manual actions on a server, bypassing the agent, do not create a second primary. */
@@ -91,6 +92,7 @@ class FenceIT {
         assertThat(new StandingFence(a.settings().data()).isRaised()).isTrue();
     }
 
+    @Tag("quick")
     @Test
     void a_former_primary_that_is_started_by_hand_is_read_only() {
         a.done(a.server().stopFast(LIMIT));

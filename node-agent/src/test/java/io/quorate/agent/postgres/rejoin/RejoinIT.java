@@ -27,6 +27,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -63,6 +64,7 @@ class RejoinIT {
         servers.close();
     }
 
+    @Tag("quick")
     @Test
     void a_diverged_crashed_primary_is_rewound_and_its_unreplicated_wal_is_retained() throws IOException {
         divergeByCrash();
