@@ -1,6 +1,6 @@
 package io.quorate.consensus.ratis;
 
-/** Says whether a Raft identity may still use its log. Any condition but the first is permanent. The order is stored. */
+/** Says whether a Raft identity may still use its log. Any condition but the first is permanent. */
 public enum LogCondition {
     INTACT,
     /** The log has lost entries or votes, so the node must rejoin under a new Raft identity. */

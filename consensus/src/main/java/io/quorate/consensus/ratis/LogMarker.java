@@ -8,6 +8,7 @@ import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.zip.CRC32C;
@@ -26,6 +27,10 @@ public record LogMarker(
         Identity identity, LogCondition condition, long term, long index, long snapshot, int votersChecksum) {
     private static final int MAGIC = 0x51524D31;
     private static final int BYTES = 60;
+
+    /** The conditions in the order of their stored numbers. */
+    private static final List<LogCondition> CONDITIONS =
+            List.of(LogCondition.INTACT, LogCondition.DAMAGED, LogCondition.CONTRADICTED);
 
     /** A Raft identity. The owner stands for the node and its Raft group. */
     public record Identity(UUID owner, int incarnation) {
@@ -69,7 +74,7 @@ public record LogMarker(
         }
         return Optional.of(new LogMarker(
                 new Identity(new UUID(stored.getLong(), stored.getLong()), stored.getInt()),
-                LogCondition.values()[stored.getInt()],
+                CONDITIONS.get(stored.getInt()),
                 stored.getLong(),
                 stored.getLong(),
                 stored.getLong(),
@@ -77,14 +82,13 @@ public record LogMarker(
     }
 
     /** Writes the marker and flushes it to disk. */
-    @SuppressWarnings("EnumOrdinal")
     public void write(Path file) throws IOException {
         ByteBuffer stored = ByteBuffer.allocate(BYTES)
                 .putInt(MAGIC)
                 .putLong(identity.owner().getMostSignificantBits())
                 .putLong(identity.owner().getLeastSignificantBits())
                 .putInt(identity.incarnation())
-                .putInt(condition.ordinal())
+                .putInt(CONDITIONS.indexOf(condition))
                 .putLong(term)
                 .putLong(index)
                 .putLong(snapshot)
