@@ -1,7 +1,9 @@
 package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.postgres.wal.Divergence;
+import io.quorate.common.LegacyText;
 import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.Source;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.nio.file.Path;
@@ -24,6 +26,7 @@ record DivergenceSummary(
         String node,
         String keptAt,
         String cause,
+        Removal removal,
         String systemIdentifier,
         Divergence divergence,
         long missingSegments,
@@ -39,6 +42,21 @@ record DivergenceSummary(
             "# WAL that only this node had, and that is no longer part of the cluster. Complete records run from fork to end:\n# ";
     private static final String ADVICE =
             "\n# Recover any needed changes manually. Then delete this WAL with 'clusterctl retained delete'.\n";
+
+    /** Says what may remove a retained copy. The names are stored. */
+    enum Removal {
+        QUOTA,
+        /** Only an operator may, because the copy may hold acknowledged commits. */
+        OPERATOR;
+
+        /** Reads the field, even from an otherwise invalid summary. Earlier versions stored only the operation. */
+        static Removal in(String text) {
+            boolean expires = value(text, "removed_by")
+                    .map(QUOTA.name()::equals)
+                    .orElseGet(() -> !text.contains(LegacyText.rewindOperation(Source.NODE.name())));
+            return expires ? QUOTA : OPERATOR;
+        }
+    }
 
     /** Returns true if this summary covers all WAL that the other one describes. */
     boolean covers(DivergenceSummary other) {
@@ -58,6 +76,7 @@ record DivergenceSummary(
         line(text, "node", node);
         line(text, "kept_at", keptAt);
         line(text, "discarded_by", cause);
+        line(text, "removed_by", removal);
         line(text, "system_identifier", systemIdentifier);
         line(text, "bytes", divergence.bytes());
         line(text, "fork", position(divergence.fork()));
@@ -93,6 +112,7 @@ record DivergenceSummary(
                     only(values, "node"),
                     only(values, "kept_at"),
                     only(values, "discarded_by"),
+                    Removal.in(text),
                     only(values, "system_identifier"),
                     new Divergence(position(only(values, "fork")), position(only(values, "end")), stretches),
                     number(values, "missing_segments"),

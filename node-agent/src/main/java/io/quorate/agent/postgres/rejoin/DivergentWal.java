@@ -6,6 +6,7 @@ import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.format.ControlData;
 import io.quorate.agent.postgres.lifecycle.ServerStop;
+import io.quorate.agent.postgres.rejoin.DivergenceSummary.Removal;
 import io.quorate.agent.postgres.rewind.CloneRequired;
 import io.quorate.agent.postgres.rewind.SourceWal;
 import io.quorate.agent.postgres.session.ServerSession;
@@ -53,7 +54,8 @@ final class DivergentWal {
         ControlData control = context.programs().controlData(context.files().data(), deadline);
         Optional<Divergence> found = divergence(session, before, deadline);
         if (found.isPresent()) {
-            retain("rewind", "to " + upstream.node(), new Origin(control), found.get(), before, deadline);
+            Removal removal = upstream.isSource() ? Removal.OPERATOR : Removal.QUOTA;
+            retain("rewind", "to " + upstream.node(), removal, new Origin(control), found.get(), before, deadline);
         }
         return found;
     }
@@ -82,7 +84,7 @@ final class DivergentWal {
         Optional<Divergence> found =
                 Divergence.between(historyOf(start.timeline()), page.get().endOfWal(before.end()), theirs, theirEnd);
         if (found.isPresent()) {
-            retain("rebuild", "in place", origin, found.get(), before, deadline);
+            retain("rebuild", "in place", Removal.QUOTA, origin, found.get(), before, deadline);
         }
     }
 
@@ -96,6 +98,7 @@ final class DivergentWal {
     private void retain(
             String operation,
             String detail,
+            Removal removal,
             Origin origin,
             Divergence divergence,
             ServerSnapshot before,
@@ -103,7 +106,7 @@ final class DivergentWal {
             throws IOException, OperationFailed, InterruptedException {
         long segmentBytes = origin.segmentBytes;
         List<Path> segments = segments(divergence, segmentBytes);
-        DivergenceSummary first = undescribed(operation + " " + detail, origin, divergence, segments.size());
+        DivergenceSummary first = undescribed(operation + " " + detail, removal, origin, divergence, segments.size());
         if (isRetained(first, segments)) {
             LOG.atInfo()
                     .addKeyValue("node", context.settings().node())
@@ -133,8 +136,8 @@ final class DivergentWal {
             return Optional.empty();
         }
         int segmentsPresent = segments(found.get(), control.walSegmentBytes()).size();
-        DivergenceSummary first =
-                undescribed("clone from " + upstream.node(), new Origin(control), found.get(), segmentsPresent);
+        DivergenceSummary first = undescribed(
+                "clone from " + upstream.node(), Removal.OPERATOR, new Origin(control), found.get(), segmentsPresent);
         return Optional.of(described(first, context.files().wal(), before.names(), deadline));
     }
 
@@ -198,12 +201,14 @@ final class DivergentWal {
                 .log("a {} is about to discard {}; copies are in {}", operation, description, directory);
     }
 
-    private DivergenceSummary undescribed(String cause, Origin origin, Divergence divergence, int segmentsPresent) {
+    private DivergenceSummary undescribed(
+            String cause, Removal removal, Origin origin, Divergence divergence, int segmentsPresent) {
         long missing = Math.max(0, divergence.segmentCount(origin.segmentBytes) - segmentsPresent);
         return new DivergenceSummary(
                 context.settings().node().name(),
                 Instant.now().toString(),
                 cause,
+                removal,
                 Long.toUnsignedString(origin.system),
                 divergence,
                 missing,
@@ -218,6 +223,7 @@ final class DivergentWal {
                 first.node(),
                 first.keptAt(),
                 first.cause(),
+                first.removal(),
                 first.systemIdentifier(),
                 first.divergence(),
                 first.missingSegments(),

@@ -4,8 +4,7 @@ import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileTree;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ServerFiles;
-import io.quorate.common.LegacyText;
-import io.quorate.consensus.model.Source;
+import io.quorate.agent.postgres.rejoin.DivergenceSummary.Removal;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -63,10 +62,10 @@ public final class RetainedRejoinData {
      * @param bytes the size of its files
      * @param text the content of its summary; empty if there is none
      */
-    record RetainedCopy(Path path, long bytes, String text) {
+    record RetainedCopy(Path path, long bytes, String text, Removal removal) {
         /** Returns false for WAL that was discarded to follow a source, because its commits may have been acknowledged. */
         boolean isRemovable() {
-            return holdsWal() && !text.contains(LegacyText.rewindOperation(Source.NODE.name()));
+            return holdsWal() && removal == Removal.QUOTA;
         }
 
         Optional<DivergenceSummary> summary() {
@@ -113,7 +112,8 @@ public final class RetainedRejoinData {
                 files.divergent(),
                 name -> DataDirectorySwap.TIMESTAMP.matcher(name).matches())) {
             Path summary = path.resolve(DivergenceSummary.FILE);
-            found.add(new RetainedCopy(path, bytesBelow(path), Files.exists(summary) ? read(summary) : ""));
+            String text = Files.exists(summary) ? read(summary) : "";
+            found.add(new RetainedCopy(path, bytesBelow(path), text, Removal.in(text)));
         }
         return found;
     }

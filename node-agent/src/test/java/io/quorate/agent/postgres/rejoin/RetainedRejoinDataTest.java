@@ -6,6 +6,7 @@ import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.postgres.datadir.Problems;
 import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.rejoin.DivergenceSummary.Removal;
 import io.quorate.agent.postgres.wal.Divergence;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
@@ -79,6 +80,17 @@ class RetainedRejoinDataTest {
         assertThat(first).doesNotExist();
         assertThat(second).exists();
         assertThat(index()).contains("removed 20260101T000000.000Z").contains("postgres.divergent_wal_quota");
+    }
+
+    @Test
+    void the_stored_field_decides_on_removal_and_the_operation_only_in_earlier_summaries() {
+        assertThat(Removal.in("discarded_by: rewind to source-cluster\n")).isEqualTo(Removal.OPERATOR);
+        assertThat(Removal.in("discarded_by: rewind to n2\n")).isEqualTo(Removal.QUOTA);
+        assertThat(Removal.in("discarded_by: rewind to source-cluster2\nremoved_by: QUOTA\n"))
+                .isEqualTo(Removal.QUOTA);
+        assertThat(Removal.in("discarded_by: rewind to n2\nremoved_by: OPERATOR\n"))
+                .isEqualTo(Removal.OPERATOR);
+        assertThat(Removal.in("removed_by: LATER\n")).isEqualTo(Removal.OPERATOR);
     }
 
     @Test
@@ -214,7 +226,7 @@ class RetainedRejoinDataTest {
 
     private static DivergenceSummary summary(WalContents contents, Optional<String> gap) {
         return new DivergenceSummary(
-                "node-a", "2026-01-01T00:00:00Z", "rewind to node-b", "7", DIVERGENCE, 0, contents, gap);
+                "node-a", "2026-01-01T00:00:00Z", "rewind to node-b", Removal.QUOTA, "7", DIVERGENCE, 0, contents, gap);
     }
 
     private static WalPosition at(String lsn) {
