@@ -253,12 +253,15 @@ class FollowerRequestsIT {
 
     /** Ratis never restarts the election timer after such an append. */
     @Test
-    void an_append_that_throws_is_reported_as_a_dead_log() {
+    void an_append_that_throws_is_reported_as_a_dead_log() throws LogStartException {
         assertAcknowledged(entries(1, 1, 0, 4));
 
         assertThat(append(entries(1, 0, 5, 5)).join()).isFalse();
 
         await().untilAsserted(() -> assertThat(health()).isInstanceOf(LogHealth.Dead.class));
+
+        restart();
+        assertAcknowledged(entries(1, 1, 5, 5));
     }
 
     private void assertRepetitionWaitsForWriter(AppendEntriesRequestProto.Builder request) {
