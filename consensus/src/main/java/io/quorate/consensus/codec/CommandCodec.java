@@ -86,6 +86,7 @@ public final class CommandCodec {
                 MemberCodec.fromProto(
                         Fields.node("repaired member", message.getRepairVoter().getNode()),
                         message.getRepairVoter().getDamaged());
+            case RECORD_KEPT_WAL -> AcknowledgementCodec.fromProto(message.getRecordKeptWal());
             case REMOVE_MEMBER -> removeMember(message.getRemoveMember());
             case CHANGE_MEMBER -> MemberCodec.fromProto(message.getChangeMember());
             case CHANGE_SETTINGS -> changeSettings(message.getChangeSettings());
@@ -152,7 +153,8 @@ public final class CommandCodec {
                 Fields.node("holder of the lease renewal", message.getHolder()),
                 Fields.epoch("epoch of the lease renewal", message.getEpoch()),
                 Fields.optional(message.hasPosition(), message.getPosition(), ModelCodec::fromProto),
-                resumeNumber);
+                resumeNumber,
+                Fields.optional(message.hasAcknowledged(), message.getAcknowledged(), ModelCodec::fromProto));
     }
 
     private static ClusterCommand renewLeaseFor(RenewLeaseFor message) throws CodecException {
@@ -161,7 +163,8 @@ public final class CommandCodec {
                 Fields.epoch("epoch of the lease renewal", message.getEpoch()),
                 Fields.count("renewal count of the lease renewal", message.getRenewalsSeen()),
                 Duration.ofMillis(Fields.atLeast(1, "duration of the lease renewal", message.getDurationMs())),
-                Fields.optional(message.hasPosition(), message.getPosition(), ModelCodec::fromProto));
+                Fields.optional(message.hasPosition(), message.getPosition(), ModelCodec::fromProto),
+                Fields.optional(message.hasAcknowledged(), message.getAcknowledged(), ModelCodec::fromProto));
     }
 
     private static ClusterCommand releaseLease(ReleaseLease message) throws CodecException {
@@ -199,7 +202,9 @@ public final class CommandCodec {
                 Fields.epoch("epoch of the promotion", message.getEpoch()),
                 Fields.timeline("timeline of the promotion", message.getTimeline()),
                 Fields.timeline("parent timeline of the promotion", message.getParentTimeline()),
-                new Lsn(message.getForkLsn()));
+                new Lsn(message.getForkLsn()),
+                message.getId(),
+                message.getForeign());
     }
 
     private static ClusterCommand recordSystemIdentifier(RecordSystemIdentifier message) throws CodecException {

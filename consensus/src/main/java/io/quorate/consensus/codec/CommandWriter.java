@@ -6,6 +6,7 @@ import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.CommandHandler;
 import io.quorate.consensus.command.DoubtLease;
 import io.quorate.consensus.command.RecordCertificate;
+import io.quorate.consensus.command.RecordKeptWal;
 import io.quorate.consensus.command.RepairVoter;
 import io.quorate.consensus.command.RevokeAccess;
 import io.quorate.consensus.command.SourceCommand;
@@ -79,6 +80,7 @@ public final class CommandWriter implements CommandHandler<io.quorate.proto.v1.C
                 .setHolder(command.holder().name())
                 .setEpoch(command.epoch().number());
         command.position().ifPresent(position -> message.setPosition(ModelCodec.toProto(position)));
+        command.acknowledged().ifPresent(position -> message.setAcknowledged(ModelCodec.toProto(position)));
         command.resumeNumber().ifPresent(message::setResumeNumber);
         return envelope().setRenewLease(message).build();
     }
@@ -91,6 +93,7 @@ public final class CommandWriter implements CommandHandler<io.quorate.proto.v1.C
                 .setRenewalsSeen(command.renewalsSeen())
                 .setDurationMs(command.duration().toMillis());
         command.position().ifPresent(position -> message.setPosition(ModelCodec.toProto(position)));
+        command.acknowledged().ifPresent(position -> message.setAcknowledged(ModelCodec.toProto(position)));
         return envelope().setRenewLeaseFor(message).build();
     }
 
@@ -159,7 +162,9 @@ public final class CommandWriter implements CommandHandler<io.quorate.proto.v1.C
                         .setEpoch(command.epoch().number())
                         .setTimeline(Fields.timeline(command.timeline()))
                         .setParentTimeline(Fields.timeline(command.parentTimeline()))
-                        .setForkLsn(command.forkLsn().value()))
+                        .setForkLsn(command.forkLsn().value())
+                        .setId(command.id())
+                        .setForeign(command.isForeign()))
                 .build();
     }
 
@@ -256,6 +261,13 @@ public final class CommandWriter implements CommandHandler<io.quorate.proto.v1.C
                         .setMember(MemberCodec.toProto(command.member()))
                         .setInPlaceOf(command.inPlaceOf().map(NodeId::name).orElse(""))
                         .setRequestedBy(command.requestedBy()))
+                .build();
+    }
+
+    @Override
+    public io.quorate.proto.v1.ClusterCommand recordKeptWal(RecordKeptWal command) {
+        return envelope()
+                .setRecordKeptWal(AcknowledgementCodec.toProto(command))
                 .build();
     }
 

@@ -98,6 +98,8 @@ public final class ModelCodec {
                 .setForkLsn(promotion.forkLsn().value())
                 .setReason(promotion.reason())
                 .setLostBytes(promotion.lostBytes())
+                .setId(promotion.id())
+                .setForeign(promotion.isForeign())
                 .build();
     }
 
@@ -110,7 +112,9 @@ public final class ModelCodec {
                 Fields.timeline("parent timeline of the promotion", message.getParentTimeline()),
                 new Lsn(message.getForkLsn()),
                 message.getReason(),
-                Fields.count("WAL bytes lost in the promotion", message.getLostBytes()));
+                Fields.count("WAL bytes lost in the promotion", message.getLostBytes()),
+                message.getId(),
+                message.getForeign());
     }
 
     public static io.quorate.proto.v1.ReservedTimeline toProto(ReservedTimeline reserved) {

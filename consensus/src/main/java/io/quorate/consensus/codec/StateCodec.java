@@ -1,6 +1,7 @@
 package io.quorate.consensus.codec;
 
 import io.quorate.consensus.model.AccessState;
+import io.quorate.consensus.model.Acknowledgements;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
@@ -119,6 +120,9 @@ public final class StateCodec {
         state.release().ifPresent(release -> message.setRelease(ReleaseCodec.toProto(release)));
         state.replacements().forEach(each -> message.addReplacements(ReplacementCodec.toProto(each)));
         state.standby().ifPresent(standby -> message.setStandby(SourceCodec.toProto(standby)));
+        if (!state.acknowledgements().equals(Acknowledgements.NONE)) {
+            message.setAcknowledgements(AcknowledgementCodec.toProto(state.acknowledgements()));
+        }
         return message.build();
     }
 
@@ -154,7 +158,8 @@ public final class StateCodec {
                 Fields.list(message.getSettingsVersionsList(), SettingsCodec::fromProto),
                 Fields.optional(message.hasRelease(), message.getRelease(), ReleaseCodec::fromProto),
                 Fields.list(message.getReplacementsList(), ReplacementCodec::fromProto),
-                Fields.optional(message.hasStandby(), message.getStandby(), SourceCodec::fromProto));
+                Fields.optional(message.hasStandby(), message.getStandby(), SourceCodec::fromProto),
+                AcknowledgementCodec.fromProto(message.getAcknowledgements()));
     }
 
     private static Map<NodeId, Member> members(io.quorate.proto.v1.ClusterState message) throws CodecException {

@@ -1,5 +1,6 @@
 package io.quorate.consensus.command;
 
+import io.quorate.consensus.model.Acknowledgements;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.DatabaseReplacement;
@@ -131,9 +132,24 @@ public sealed interface ClusterCommand {
      *
      * @param position the holder's WAL position when it submits the renewal; empty if the holder is not yet primary
      * @param resumeNumber the number of the cluster resume that this renewal completes; empty if there is none
+     * @param acknowledged see {@link Acknowledgements#position}
      */
-    record RenewLease(NodeId holder, Epoch epoch, Optional<WalPosition> position, Optional<Long> resumeNumber)
+    record RenewLease(
+            NodeId holder,
+            Epoch epoch,
+            Optional<WalPosition> position,
+            Optional<Long> resumeNumber,
+            Optional<WalPosition> acknowledged)
             implements ClusterCommand {
+        public RenewLease(NodeId holder, Epoch epoch, Optional<WalPosition> position, Optional<Long> resumeNumber) {
+            this(holder, epoch, position, resumeNumber, Optional.empty());
+        }
+
+        @Override
+        public int formatVersion() {
+            return acknowledged.isPresent() ? Acknowledgements.FORMAT : ClusterState.FIRST_FORMAT_VERSION;
+        }
+
         @Override
         public <R> R accept(CommandHandler<R> handler) {
             return handler.renewLease(this);
@@ -150,11 +166,21 @@ public sealed interface ClusterCommand {
      * @param position see {@link RenewLease}
      */
     record RenewLeaseFor(
-            NodeId holder, Epoch epoch, long renewalsSeen, Duration duration, Optional<WalPosition> position)
+            NodeId holder,
+            Epoch epoch,
+            long renewalsSeen,
+            Duration duration,
+            Optional<WalPosition> position,
+            Optional<WalPosition> acknowledged)
             implements ClusterCommand {
+        public RenewLeaseFor(
+                NodeId holder, Epoch epoch, long renewalsSeen, Duration duration, Optional<WalPosition> position) {
+            this(holder, epoch, renewalsSeen, duration, position, Optional.empty());
+        }
+
         @Override
         public int formatVersion() {
-            return RENEWAL_FORMAT;
+            return acknowledged.isPresent() ? Acknowledgements.FORMAT : RENEWAL_FORMAT;
         }
 
         @Override
@@ -208,8 +234,24 @@ public sealed interface ClusterCommand {
     /**
      * Records that the lease holder was promoted onto the timeline that it had reserved. This command is idempotent.
      */
-    record ReportPromoted(NodeId holder, Epoch epoch, Timeline timeline, Timeline parentTimeline, Lsn forkLsn)
+    record ReportPromoted(
+            NodeId holder,
+            Epoch epoch,
+            Timeline timeline,
+            Timeline parentTimeline,
+            Lsn forkLsn,
+            long id,
+            boolean isForeign)
             implements ClusterCommand {
+        public ReportPromoted(NodeId holder, Epoch epoch, Timeline timeline, Timeline parentTimeline, Lsn forkLsn) {
+            this(holder, epoch, timeline, parentTimeline, forkLsn, 0, false);
+        }
+
+        @Override
+        public int formatVersion() {
+            return id != 0 || isForeign ? Acknowledgements.FORMAT : ClusterState.FIRST_FORMAT_VERSION;
+        }
+
         @Override
         public <R> R accept(CommandHandler<R> handler) {
             return handler.reportPromoted(this);
@@ -562,6 +604,6 @@ public sealed interface ClusterCommand {
         }
     }
 
-    /** The command that replaces a damaged Raft identity. */
-    sealed interface Repair extends ClusterCommand permits RepairVoter {}
+    /** A command that follows a storage fault. */
+    sealed interface Repair extends ClusterCommand permits RepairVoter, RecordKeptWal {}
 }

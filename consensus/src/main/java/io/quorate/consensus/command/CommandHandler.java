@@ -103,4 +103,6 @@ public interface CommandHandler<R> {
     R source(SourceCommand command);
 
     R repairVoter(RepairVoter command);
+
+    R recordKeptWal(RecordKeptWal command);
 }

@@ -66,9 +66,10 @@ public record ClusterState(
         List<SettingsVersion> settingsVersions,
         Optional<ClusterRelease> release,
         List<DatabaseReplacement> replacements,
-        Optional<StandbyCluster> standby) {
+        Optional<StandbyCluster> standby,
+        Acknowledgements acknowledgements) {
     /** The latest format version that this version of Quorate supports. */
-    public static final int FORMAT_VERSION = 11;
+    public static final int FORMAT_VERSION = 12;
     /** The format version in which every cluster is created. */
     public static final int FIRST_FORMAT_VERSION = 1;
 
@@ -104,7 +105,8 @@ public record ClusterState(
             List.of(),
             Optional.empty(),
             List.of(),
-            Optional.empty());
+            Optional.empty(),
+            Acknowledgements.NONE);
 
     public ClusterState {
         members = Collections.unmodifiableMap(new TreeMap<>(members));
@@ -345,6 +347,13 @@ public record ClusterState(
         return position.timeline().equals(tip)
                 ? WalHistory.Relation.IN_LINE
                 : walHistory().relationTo(tip, position);
+    }
+
+    /** Returns the acknowledged position if it forbids the automatic election of a node whose WAL ends at {@code end}. */
+    public Optional<WalPosition> acknowledgedBeyond(WalPosition end) {
+        return acknowledgements
+                .position()
+                .filter(position -> !activeSettings().isAsync() && walHistory().lacks(end, position));
     }
 
     public Layout layout() {

@@ -8,6 +8,9 @@ package io.quorate.consensus.model;
  * @param parentTimeline the timeline from which {@code timeline} branched off at {@code forkLsn}
  * @param reason the operator or rule that caused the promotion
  * @param lostBytes the amount of WAL that the previous holder is known to have written and that was lost
+ * @param id distinguishes promotions to which a forked Raft log has given the same timeline; 0 in earlier formats
+ * @param isForeign whether the promoted data was written under promotions that this history does not contain, so that
+ *     the earlier timelines of other nodes can have the same numbers but other contents
  */
 public record Promotion(
         Epoch epoch,
@@ -17,4 +20,19 @@ public record Promotion(
         Timeline parentTimeline,
         Lsn forkLsn,
         String reason,
-        long lostBytes) {}
+        long lostBytes,
+        long id,
+        boolean isForeign) {
+    /** Creates a promotion without an ID. */
+    public Promotion(
+            Epoch epoch,
+            int number,
+            NodeId holder,
+            Timeline timeline,
+            Timeline parentTimeline,
+            Lsn forkLsn,
+            String reason,
+            long lostBytes) {
+        this(epoch, number, holder, timeline, parentTimeline, forkLsn, reason, lostBytes, 0, false);
+    }
+}

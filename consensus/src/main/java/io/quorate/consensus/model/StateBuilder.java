@@ -38,6 +38,7 @@ public final class StateBuilder {
     private Optional<ClusterRelease> release;
     private List<DatabaseReplacement> replacements;
     private Optional<StandbyCluster> standby;
+    private Acknowledgements acknowledgements;
 
     StateBuilder(ClusterState state) {
         this.formatVersion = state.formatVersion();
@@ -66,6 +67,7 @@ public final class StateBuilder {
         this.release = state.release();
         this.replacements = state.replacements();
         this.standby = state.standby();
+        this.acknowledgements = state.acknowledgements();
     }
 
     public StateBuilder formatVersion(int version) {
@@ -210,6 +212,11 @@ public final class StateBuilder {
         return this;
     }
 
+    public StateBuilder acknowledgements(Acknowledgements next) {
+        this.acknowledgements = next;
+        return this;
+    }
+
     public ClusterState build() {
         return new ClusterState(
                 formatVersion,
@@ -237,6 +244,7 @@ public final class StateBuilder {
                 settingsVersions,
                 release,
                 replacements,
-                standby);
+                standby,
+                acknowledgements);
     }
 }

@@ -168,13 +168,17 @@ public final class WalHistory {
      * next reported promotion is returned, whose fork is not earlier.
      */
     public Optional<Promotion> promotionFrom(Timeline timeline) {
+        return newest().flatMap(tip -> promotionFrom(timeline, tip));
+    }
+
+    private Optional<Promotion> promotionFrom(Timeline timeline, Timeline tip) {
         Optional<Promotion> afterGap = Optional.empty();
-        Optional<Timeline> ancestor = newest();
+        Timeline ancestor = tip;
         for (int i = promotions.size() - 1;
                 i >= 0 && promotions.get(i).timeline().isAfter(timeline);
                 i--) {
             Promotion promotion = promotions.get(i);
-            if (promotion.timeline().isAfter(ancestor.orElseThrow())) {
+            if (promotion.timeline().isAfter(ancestor)) {
                 continue;
             }
             Timeline parent = promotion.parentTimeline();
@@ -184,9 +188,25 @@ public final class WalHistory {
             if (parent.isAfter(timeline) && !byTimeline.containsKey(parent)) {
                 afterGap = Optional.of(promotion);
             }
-            ancestor = Optional.of(parent);
+            ancestor = parent;
         }
         return afterGap;
+    }
+
+    /** Returns true if the recorded promotions show that the history of {@code tip} does not reach the position. */
+    public boolean excludes(Timeline tip, WalPosition position) {
+        if (!tip.isAfter(position.timeline())) {
+            return !tip.equals(position.timeline());
+        }
+        return byTimeline.containsKey(tip)
+                && promotionFrom(position.timeline(), tip)
+                        .map(next -> position.lsn().isAfter(next.forkLsn()))
+                        .orElse(true);
+    }
+
+    /** Returns true if the WAL that ends at {@code end} does not contain the position. */
+    public boolean lacks(WalPosition end, WalPosition position) {
+        return compare(end, position) < 0 || position.lsn().isAfter(end.lsn()) || excludes(end.timeline(), position);
     }
 
     /** The result of {@link #relationTo}. */

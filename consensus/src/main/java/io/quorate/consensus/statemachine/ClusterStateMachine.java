@@ -6,6 +6,7 @@ import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.CommandHandler;
 import io.quorate.consensus.command.DoubtLease;
 import io.quorate.consensus.command.RecordCertificate;
+import io.quorate.consensus.command.RecordKeptWal;
 import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.command.Rejection.Code;
 import io.quorate.consensus.command.RepairVoter;
@@ -197,6 +198,11 @@ public final class ClusterStateMachine {
         @Override
         public Transition addMember(ClusterCommand.AddMember command) {
             return state.isBootstrapped() ? MemberTransitions.add(state, command) : notBootstrapped();
+        }
+
+        @Override
+        public Transition recordKeptWal(RecordKeptWal command) {
+            return state.isBootstrapped() ? AcknowledgementTransitions.recordKept(state, command) : notBootstrapped();
         }
 
         @Override

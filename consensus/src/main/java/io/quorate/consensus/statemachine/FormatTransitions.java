@@ -3,6 +3,7 @@ package io.quorate.consensus.statemachine;
 import io.quorate.consensus.command.ClusterCommand.UseFormat;
 import io.quorate.consensus.command.Rejection.Code;
 import io.quorate.consensus.command.Transition;
+import io.quorate.consensus.model.Acknowledgements;
 import io.quorate.consensus.model.ClusterState;
 import java.util.List;
 
@@ -32,7 +33,12 @@ final class FormatTransitions {
             return Transition.rejected(
                     state, Code.RECORDED_MEANWHILE, "the cluster already uses format version " + state.formatVersion());
         }
-        return Transition.applied(
-                state.change().formatVersion(command.version()).build());
+        return Transition.applied(state.change()
+                .formatVersion(command.version())
+                .acknowledgements(
+                        command.version() < Acknowledgements.FORMAT
+                                ? state.acknowledgements()
+                                : AcknowledgementTransitions.migrated(state))
+                .build());
     }
 }

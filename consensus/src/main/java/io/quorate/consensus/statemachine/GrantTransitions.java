@@ -55,7 +55,11 @@ final class GrantTransitions {
                 own.map(Promise::incarnation),
                 own.filter(promise -> showsCompleteness(state, command)).map(GrantTransitions::completeness),
                 false);
-        return Transition.applied(withLease(state, lease).build());
+        boolean acceptsLoss = command.evidence() instanceof Evidence.OperatorChoice
+                || state.activeSettings().isAsync();
+        return Transition.applied(withLease(state, lease)
+                .acknowledgements(acceptsLoss ? AcknowledgementTransitions.abandoned(state) : state.acknowledgements())
+                .build());
     }
 
     /** Checks that no node holds the lease, that the epoch is the next one, and that the node is a data member. */

@@ -40,6 +40,7 @@ final class LeaseTransitions {
                 && command.resumeNumber().equals(Optional.of(state.pause().resumeNumber()));
         return Transition.applied(state.change()
                 .lease(Optional.of(lease.renewed(command.position(), duration)))
+                .acknowledgements(AcknowledgementTransitions.renewed(state, command.acknowledged()))
                 .pause(endsResume ? PauseTransitions.running(state.pause()) : state.pause())
                 .build());
     }
@@ -66,6 +67,7 @@ final class LeaseTransitions {
                 .map(reason -> CommandPreconditions.refused(state, reason))
                 .orElseGet(() -> Transition.applied(state.change()
                         .lease(Optional.of(lease.renewed(command.position(), duration)))
+                        .acknowledgements(AcknowledgementTransitions.renewed(state, command.acknowledged()))
                         .build()));
     }
 

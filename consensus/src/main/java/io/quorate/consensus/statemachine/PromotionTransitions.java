@@ -125,7 +125,9 @@ final class PromotionTransitions {
                 command.parentTimeline(),
                 command.forkLsn(),
                 isFirst ? lease.reason() : LegacyText.RESTART_REASON,
-                isFirst ? lease.possibleLossBytes() : 0);
+                isFirst ? lease.possibleLossBytes() : 0,
+                command.id(),
+                command.isForeign());
     }
 
     private static boolean repeatsLast(ClusterState state, ReportPromoted command) {

@@ -127,6 +127,7 @@ public final class QuorumRecovery {
                 .lastEpoch(epoch)
                 .lastTimeline(Optional.of(new ReservedTimeline(epoch, beyondGap(last))))
                 .unreported(unreported(last))
+                .acknowledgements(AcknowledgementTransitions.abandoned(last))
                 .sync(Optional.empty())
                 .pause(new PauseState(
                         PauseState.Kind.RUNNING,

@@ -63,6 +63,7 @@ final class ReplacementTransitions {
         return Transition.applied(state.change()
                 .systemIdentifier(Optional.of(replacement.after()))
                 .replacements(appended(state.replacements(), replacement))
+                .acknowledgements(AcknowledgementTransitions.abandoned(state))
                 .sync(Optional.of(alone))
                 .lease(state.lease().map(Lease::withoutPositions))
                 .build());
@@ -103,6 +104,7 @@ final class ReplacementTransitions {
         return Transition.applied(GrantTransitions.withLease(state, lease)
                 .systemIdentifier(Optional.of(replacement.after()))
                 .replacements(appended(state.replacements(), replacement))
+                .acknowledgements(AcknowledgementTransitions.abandoned(state))
                 .sync(Optional.of(SyncReplication.established(state.lastEpoch(), holder, incarnation, Map.of(), 0)))
                 .build());
     }

@@ -112,6 +112,7 @@ final class SourceTransitions {
                 .vacancy(Optional.empty())
                 .sync(Optional.empty())
                 .unreported(List.of())
+                .acknowledgements(AcknowledgementTransitions.abandoned(state))
                 .standby(state.standby()
                         .map(before -> new StandbyCluster(
                                 Phase.FOLLOWING, before.source(), state.lastEpoch(), Optional.empty(), checkpoint)));

@@ -31,6 +31,7 @@ import io.quorate.consensus.model.SitePolicy;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.SyncSet;
 import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
 import io.quorate.consensus.statemachine.QuorumRecovery;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -131,6 +132,18 @@ public final class CommandSamples {
                 new ClusterCommand.AddMember(
                         CHANGE.appliedTo(data(NODE_C)).withRaftIncarnation(2), Optional.of(NODE_C), "ops@laptop"));
         samples.put("remove", new ClusterCommand.RemoveMember(WITNESS, "ops@laptop"));
+        Optional<WalPosition> acknowledged = Optional.of(new WalPosition(new Timeline(2), new Lsn(0x3000100)));
+        samples.put(
+                "renew-acknowledged",
+                new ClusterCommand.RenewLease(NODE_A, EPOCH, acknowledged, Optional.empty(), acknowledged));
+        samples.put(
+                "renew-for-acknowledged",
+                new ClusterCommand.RenewLeaseFor(NODE_A, EPOCH, 5, Duration.ofSeconds(6), acknowledged, acknowledged));
+        samples.put(
+                "promoted-foreign",
+                new ClusterCommand.ReportPromoted(
+                        NODE_A, EPOCH, new Timeline(3), new Timeline(2), new Lsn(8), -5, true));
+        samples.put("kept-wal", new RecordKeptWal(NODE_A, true, Optional.of(new Timeline(3))));
         samples.put("repair-voter", new RepairVoter(NODE_A, 1, 2, "10.0.0.1:7400"));
         samples.put("expire", new ClusterCommand.ExpireLease(EPOCH, 5));
         samples.put("reserve", new ClusterCommand.ReserveTimeline(NODE_A, EPOCH, new Timeline(0xFFFF_FFFFL)));

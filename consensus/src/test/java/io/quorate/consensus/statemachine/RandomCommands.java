@@ -17,6 +17,7 @@ import io.quorate.consensus.command.DoubtLease;
 import io.quorate.consensus.command.Evidence;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.command.RecordCertificate;
+import io.quorate.consensus.command.RecordKeptWal;
 import io.quorate.consensus.command.RepairVoter;
 import io.quorate.consensus.command.RevokeAccess;
 import io.quorate.consensus.command.SourceCommand;
@@ -418,11 +419,16 @@ final class RandomCommands {
     ClusterCommand withRepairs(ClusterState state) {
         return state.latestMember(node())
                 .filter(unused -> random.nextInt(10) == 0)
-                .<ClusterCommand>map(member -> new RepairVoter(
-                        member.id(),
-                        state.recovery(),
-                        member.raftIncarnation() - random.nextInt(2),
-                        member.raftAddress()))
+                .<ClusterCommand>map(member -> random.nextBoolean()
+                        ? new RecordKeptWal(
+                                member.id(),
+                                random.nextBoolean(),
+                                state.walHistory().newest())
+                        : new RepairVoter(
+                                member.id(),
+                                state.recovery(),
+                                member.raftIncarnation() - random.nextInt(2),
+                                member.raftAddress()))
                 .orElseGet(() -> next(state));
     }
 }

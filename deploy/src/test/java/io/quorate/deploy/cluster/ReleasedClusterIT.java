@@ -35,7 +35,7 @@ class ReleasedClusterIT {
             assertThat(cluster.succeed("clusterctl", "member", "list")).containsPattern("n3 .* 70\\b");
             cluster.awaitThat(
                     "the cluster uses the latest format",
-                    () -> cluster.run("clusterctl", "events").stdout().contains("switched to Raft log format 11"));
+                    () -> cluster.run("clusterctl", "events").stdout().contains("switched to Raft log format 12"));
         }
     }
 

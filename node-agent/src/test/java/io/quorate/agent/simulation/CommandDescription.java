@@ -36,6 +36,7 @@ import io.quorate.consensus.command.DoubtLease;
 import io.quorate.consensus.command.Evidence;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.command.RecordCertificate;
+import io.quorate.consensus.command.RecordKeptWal;
 import io.quorate.consensus.command.RepairVoter;
 import io.quorate.consensus.command.RevokeAccess;
 import io.quorate.consensus.command.SourceCommand;
@@ -248,6 +249,11 @@ public record CommandDescription(ClusterState before, ClusterState after) implem
     public Optional<String> addMember(AddMember command) {
         return Optional.of(command.member().id() + " may join"
                 + command.inPlaceOf().map(node -> ", in place of " + node).orElse(""));
+    }
+
+    @Override
+    public Optional<String> recordKeptWal(RecordKeptWal command) {
+        return Optional.of(command.node() + (command.isKept() ? " keeps" : " no longer keeps") + " lost commits");
     }
 
     @Override
