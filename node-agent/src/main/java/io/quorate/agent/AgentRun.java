@@ -15,9 +15,11 @@ import io.quorate.agent.node.LocalServer;
 import io.quorate.agent.node.LocalServers;
 import io.quorate.agent.node.NodeShutdown;
 import io.quorate.agent.node.StateCheck;
+import io.quorate.agent.observation.FlushedWal;
 import io.quorate.agent.os.scheduling.ProtectionMethod;
 import io.quorate.agent.pki.IdentityException;
 import io.quorate.agent.postgres.LocalSocket;
+import io.quorate.agent.postgres.WalSteps;
 import io.quorate.agent.rpc.ListenException;
 import io.quorate.agent.service.AgentShutdown;
 import io.quorate.agent.service.NodeStopRequest;
@@ -278,7 +280,13 @@ public final class AgentRun {
                     return Optional.of(refuse(AgentExit.FENCED, SERVER_STILL_RUNNING));
                 }
                 try {
-                    repair.get().finish(transport.connections());
+                    repair.get()
+                            .finish(
+                                    transport.connections(),
+                                    local.server()
+                                            .walSteps()
+                                            .flatMap(WalSteps::flushed)
+                                            .flatMap(FlushedWal::acknowledged));
                 } catch (JoinRefusal refusal) {
                     String message = String.valueOf(refusal.getMessage());
                     if (!refusal.isTransient()) {

@@ -246,10 +246,10 @@ public enum ProblemCode {
                     Hint.SHOW_AGENT_LOG)),
     REWIND_REFUSED(
             ProblemSeverity.WRITES_MISSING,
-            "the standby has WAL that the primary has lost",
+            "the node keeps commits that the primary lacks",
             Hint.of(
                     "copy the missing rows with psql on NODE, as the user postgres, and then run 'clusterctl reinit NODE';"
-                            + " to discard the primary's later writes instead, stop its node and run 'clusterctl failover --to NODE'",
+                            + " to discard the primary's later writes instead, run 'clusterctl failover --to NODE'",
                     "clusterctl reinit NODE",
                     "clusterctl failover --to NODE")),
     TABLESPACE_SHARED(ProblemSeverity.NODE, "a tablespace shares a directory with retained data", Hints.AGENT_LOG),

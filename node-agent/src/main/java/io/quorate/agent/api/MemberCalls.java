@@ -191,7 +191,8 @@ final class MemberCalls {
                     + identity.cluster() + "\", the cluster of this node");
         }
         if (request.hasDamaged()) {
-            return VoterRepair.of(commands, request).carryOut(confirmed());
+            VoterRepair repair = VoterRepair.of(commands, request);
+            return request.hasKept() ? repair.recordKept(confirmed(), request) : repair.carryOut(confirmed());
         }
         String node = joinToken.map(token -> token.node().name()).orElse(request.getNode());
         Optional<Equipment.Builder> secrets = joinToken.map(unused -> joinProvisioner.secrets());

@@ -9,7 +9,6 @@ import io.quorate.agent.decision.operator.NextPrimary;
 import io.quorate.agent.decision.operator.ProblemFinder;
 import io.quorate.agent.decision.operator.SiteProblems;
 import io.quorate.agent.decision.operator.SlotProtection;
-import io.quorate.agent.events.LostWalEvents;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
@@ -33,6 +32,7 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.LoggedDecision;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.statemachine.AcknowledgementTransitions;
 import io.quorate.proto.v1.ClusterHistory;
 import io.quorate.proto.v1.ClusterSlot;
 import io.quorate.proto.v1.ClusterStatus;
@@ -124,7 +124,9 @@ public final class StatusAnswer {
         state.replacements()
                 .forEach(replacement ->
                         history.addReplacedEpochs(replacement.epoch().number()));
-        LostWalEvents.incompleteTimelines(state).forEach(timeline -> history.addIncompleteTimelines(timeline.number()));
+        AcknowledgementTransitions.migrated(state)
+                .incomplete()
+                .forEach(timeline -> history.addIncompleteTimelines(timeline.number()));
         return history;
     }
 

@@ -4,8 +4,12 @@ import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.rpc.Refusals;
 import io.quorate.agent.rpc.RequestChecks;
 import io.quorate.agent.transport.CallerGate;
+import io.quorate.consensus.codec.AcknowledgementCodec;
+import io.quorate.consensus.codec.CodecException;
 import io.quorate.consensus.codec.MemberCodec;
+import io.quorate.consensus.command.RecordKeptWal;
 import io.quorate.consensus.command.RepairVoter;
+import io.quorate.consensus.model.AcknowledgedWal;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
@@ -40,6 +44,31 @@ record VoterRepair(OperatorCommands commands, RepairVoter command) {
                         command.node().name());
                 return reply(next);
             });
+        });
+    }
+
+    /** Records that the node, whose agent is about to exit, has commits that the cluster has lost or may still lose. */
+    CompletableFuture<JoinReply> recordKept(CompletableFuture<ClusterState> confirmed, JoinRequest request) {
+        AcknowledgedWal kept;
+        try {
+            kept = AcknowledgementCodec.fromProto(request.getKept());
+        } catch (CodecException e) {
+            throw Refusals.invalid(String.valueOf(e.getMessage()));
+        }
+        return confirmed.thenCompose(state -> {
+            Member member = command.memberIn(state)
+                    .filter(each -> each.raftIncarnation() == command.raftIncarnation())
+                    .orElseThrow(() -> Refusals.refused(command.node() + " was removed or replaced"));
+            boolean isLost = kept.isLostIn(state);
+            boolean isUndecided = state.walHistory()
+                    .newest()
+                    .equals(Optional.of(kept.position().timeline()));
+            return commands.apply(
+                    new RecordKeptWal(
+                            member.id(),
+                            isLost || isUndecided,
+                            kept.incompleteTimeline(state).filter(unused -> isLost)),
+                    next -> JoinReply.getDefaultInstance());
         });
     }
 

@@ -5,9 +5,11 @@ import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.recovery.RecoveryFiles;
 import io.quorate.agent.recovery.RecoveryOrder;
 import io.quorate.agent.transport.AgentTransport;
+import io.quorate.consensus.codec.AcknowledgementCodec;
 import io.quorate.consensus.codec.MemberCodec;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.RepairVoter;
+import io.quorate.consensus.model.AcknowledgedWal;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.ratis.LogCondition;
 import io.quorate.consensus.ratis.LogMarker;
@@ -114,15 +116,18 @@ public final class RaftRepair {
     /**
      * Makes one attempt to finish a repair that has begun.
      *
+     * @param acknowledged this node's record, which is reported to the cluster if the repair needs an operator
      * @throws JoinRefusal with the remedy; it is transient while the other voters have no majority
      */
-    public void finish(AgentTransport transport) throws JoinRefusal, IOException {
+    public void finish(AgentTransport transport, Optional<AcknowledgedWal> acknowledged)
+            throws JoinRefusal, IOException {
         if (condition() == LogCondition.CONTRADICTED) {
-            throw new JoinRefusal(
-                    "the Raft log in " + directory.path()
-                            + " has committed entries that contradict the leader's, so another node"
-                            + " was probably reverted. This node keeps its Raft log and its data, which may have commits that the primary lacks."
-                            + " To give up this node's history and follow the cluster, copy the data directory, run 'quorate-agent repair-raft', and start the agent");
+            acknowledged.ifPresent(kept -> reportKept(transport, kept));
+            throw new JoinRefusal("the Raft log in " + directory.path()
+                    + " has committed entries that contradict the leader's, so another node"
+                    + " was probably reverted. This node keeps its Raft log and its data, which may have commits that the primary lacks."
+                    + " To take the leader's Raft log, " + (acknowledged.isPresent() ? "" : "copy the data directory, ")
+                    + "run 'quorate-agent repair-raft', and start the agent");
         }
         int incarnation = requestIncarnation(transport);
         try {
@@ -147,16 +152,7 @@ public final class RaftRepair {
         if (others.isEmpty()) {
             throw new JoinRefusal(problem + "it knows no other member. Run " + recover);
         }
-        RepairVoter repair = new RepairVoter(
-                config.node(),
-                record.recovery(),
-                record.raftIncarnation(),
-                config.self().raftAddress());
-        JoinRequest request = JoinRequest.newBuilder()
-                .setCluster(config.cluster())
-                .setNode(config.node().name())
-                .setDamaged(MemberCodec.toProto(repair))
-                .build();
+        JoinRequest request = request().build();
         try {
             var member =
                     new JoinClient(request, others, transport::dial).request().getMember();
@@ -177,6 +173,28 @@ public final class RaftRepair {
                             + ", stop all agents and run " + recover + " instead";
             throw new JoinRefusal(problem + refusal.getMessage() + ". " + hint, refusal.isTransient());
         }
+    }
+
+    private void reportKept(AgentTransport transport, AcknowledgedWal kept) {
+        try {
+            JoinRequest request =
+                    request().setKept(AcknowledgementCodec.toProto(kept)).build();
+            var unused = new JoinClient(request, otherMembers(), transport::dial).request();
+        } catch (JoinRefusal refusal) {
+            LOG.atWarn().log("could not report this node's commits to the cluster: {}", refusal.getMessage());
+        }
+    }
+
+    private JoinRequest.Builder request() {
+        RepairVoter repair = new RepairVoter(
+                config.node(),
+                record.recovery(),
+                record.raftIncarnation(),
+                config.self().raftAddress());
+        return JoinRequest.newBuilder()
+                .setCluster(config.cluster())
+                .setNode(config.node().name())
+                .setDamaged(MemberCodec.toProto(repair));
     }
 
     /** Includes the members in the intact part of the log, because those in the configuration may have left long ago. */

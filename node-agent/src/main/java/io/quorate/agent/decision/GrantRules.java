@@ -65,6 +65,8 @@ final class GrantRules {
         Optional<Promise> complete = candidacy.candidates().stream()
                 .filter(candidate -> candidate.node().equals(successor))
                 .filter(candidate -> new LossLimit(candidacy, candidate).missingBytes() == 0)
+                .filter(candidate ->
+                        view.state().acknowledgedBeyond(candidate.position()).isEmpty())
                 .findFirst();
         if (complete.isPresent()) {
             String reason =

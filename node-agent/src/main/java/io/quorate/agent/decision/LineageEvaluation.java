@@ -5,6 +5,7 @@ import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.observation.UpstreamAnswer.Verdict;
+import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalHistory.Relation;
@@ -24,7 +25,10 @@ final class LineageEvaluation {
         if (!FactEvaluation.isPrimaryRecorded(view)) {
             return Lineage.NOT_TOLD;
         }
-        if (LostWal.isDamaged(view) || LostWal.wasPromotedAfterLoss(view)) {
+        if (LastCopy.kept(view).isPresent()) {
+            return Lineage.LOST_BY_PRIMARY;
+        }
+        if (LostWal.isDamaged(view) || LostWal.wasPromotedAfterLoss(view) || LastCopy.hasAmbiguousTimeline(view)) {
             return Lineage.DAMAGED;
         }
         return LostWal.lossyPromotion(view).isPresent() ? Lineage.LOST_BY_PRIMARY : ofTimeline(view);
@@ -69,8 +73,13 @@ final class LineageEvaluation {
         return answer(view).map(UpstreamAnswer::verdict).equals(Optional.of(Verdict.DIVERGED));
     }
 
+    /** Returns where the primary's history leaves this node's WAL, according to the primary itself. */
+    static Optional<Lsn> reportedFork(NodeView view) {
+        return answer(view).flatMap(UpstreamAnswer::fork);
+    }
+
     private static boolean needsUpstreamVerdict(NodeView view) {
-        return isOnlyReceivedBeyondFork(view) || LostWal.hasTrustingPromotion(view);
+        return isOnlyReceivedBeyondFork(view) || LostWal.hasTrustingPromotion(view) || LastCopy.isForkUnrecorded(view);
     }
 
     private static Lineage of(Verdict verdict) {

@@ -32,7 +32,29 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
         ClusterState state = candidacy.state();
         boolean isAsync = state.activeSettings().isAsync();
         boolean goesByPosition = isFinal() || (isAsync && !state.isSyncRecordLost());
-        return goesByPosition ? tooFarBehind() : tooFewPromises();
+        return (goesByPosition ? tooFarBehind() : tooFewPromises())
+                .or(() -> state.acknowledgedBeyond(candidate.position()).map(this::lacksAcknowledged));
+    }
+
+    /** Describes a candidate that has enough promises, of which one must come from a disk that has lost WAL. */
+    private Obstacle lacksAcknowledged(WalPosition acknowledged) {
+        ClusterState state = candidacy.state();
+        List<NodeId> awaited = state.members().keySet().stream()
+                .filter(state::isReliedOn)
+                .filter(node -> candidacy
+                        .promise(node)
+                        .flatMap(promise -> state.acknowledgedBeyond(promise.position()))
+                        .isEmpty())
+                .toList();
+        String why = candidate.node() + " lacks commits that were acknowledged up to " + acknowledged
+                + ", so a disk was reverted or has lost writes"
+                + (awaited.isEmpty() ? "" : "; waiting for " + Wording.list(awaited));
+        String failover = "clusterctl failover --to " + candidate.node();
+        return Obstacle.waivable(why + failoverHint(), why)
+                .withHint(Hint.of(
+                        (awaited.isEmpty() ? "" : "bring back " + Wording.list(awaited) + ", or ") + "run '" + failover
+                                + "' to accept the loss",
+                        failover));
     }
 
     /**

@@ -7,6 +7,7 @@ import io.quorate.common.LegacyText;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.PromotionCause;
 import io.quorate.common.Remark;
+import io.quorate.consensus.model.AcknowledgedWal;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Incarnation;
@@ -85,6 +86,12 @@ public final class LostWal {
     public static Optional<Remark> obstacle(NodeView view) {
         if (isDamaged(view)) {
             return Optional.of(ProblemCode.WAL_LOST.remark("has lost WAL that it had flushed to disk"));
+        }
+        Optional<AcknowledgedWal> kept = LastCopy.kept(view);
+        if (kept.isPresent()) {
+            return Optional.of(ProblemCode.REWIND_REFUSED.remark(
+                    "has acknowledged commits up to " + kept.get().position()
+                            + " in its data directory, and the cluster has continued without some of them"));
         }
         return lossyPromotion(view)
                 .map(promotion -> ProblemCode.REWIND_REFUSED.remark("has WAL after " + promotion.forkLsn()

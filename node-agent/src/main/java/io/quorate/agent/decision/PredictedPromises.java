@@ -37,6 +37,8 @@ record PredictedPromises(ClusterView now) implements PromiseSource {
         ClusterState last = now.state()
                 .change()
                 .pause(PauseState.NOT_PAUSED)
+                // The reported positions can be older than the last renewal.
+                .acknowledgements(now.state().acknowledgements().withPosition(Optional.empty()))
                 .lease(Optional.of(renewed))
                 .build();
         ClusterState vacant = ClusterStateMachine.apply(last, new ExpireLease(renewed.epoch(), renewed.renewals()))

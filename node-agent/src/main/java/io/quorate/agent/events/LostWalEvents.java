@@ -3,21 +3,15 @@ package io.quorate.agent.events;
 import io.quorate.common.EventCode;
 import io.quorate.common.LegacyText;
 import io.quorate.consensus.model.ClusterState;
-import io.quorate.consensus.model.LoggedDecision;
-import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.Timeline;
-import java.util.List;
+import io.quorate.consensus.statemachine.AcknowledgementTransitions;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
- * Records in the event log which timelines lack WAL that a standby has kept, so that the history shows the loss even if
- * that standby is down or has been rebuilt. An instance is confined to the loop thread.
+ * Records in the event log which timelines lack WAL that a standby has kept. Before storage format 12, the history has no
+ * other record of the loss. An instance is confined to the loop thread.
  */
 public final class LostWalEvents {
-    private static final String FACT = EventCode.LOST_WAL_KEPT.asFact();
-
     private final Journal journal;
     private Optional<Timeline> pending = Optional.empty();
 
@@ -25,22 +19,10 @@ public final class LostWalEvents {
         this.journal = journal;
     }
 
-    /** Returns the timelines that the retained events report as incomplete. */
-    public static List<Timeline> incompleteTimelines(ClusterState state) {
-        Set<String> events = state.decisions().latest().stream()
-                .filter(event -> event.facts().contains(FACT))
-                .map(LoggedDecision::what)
-                .collect(Collectors.toSet());
-        return state.history().stream()
-                .map(Promotion::timeline)
-                .filter(timeline -> events.contains(LegacyText.lostWalEvent(timeline.number())))
-                .toList();
-    }
-
-    /** Notes the timeline to which this node refuses to be rewound, and again whenever the event log has dropped it. */
+    /** Notes the timeline to which this node refuses to be rewound, unless the loss is still recorded. */
     public void update(ClusterState state, Optional<Timeline> refused) {
-        Optional<Timeline> unrecorded =
-                refused.filter(timeline -> !incompleteTimelines(state).contains(timeline));
+        Optional<Timeline> unrecorded = refused.filter(timeline ->
+                !AcknowledgementTransitions.migrated(state).incomplete().contains(timeline));
         if (unrecorded.isPresent() && !unrecorded.equals(pending)) {
             journal.note(Note.of(
                     state.lastEpoch(),

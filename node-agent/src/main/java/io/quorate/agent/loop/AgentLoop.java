@@ -52,6 +52,7 @@ public final class AgentLoop implements AutoCloseable {
     private final NodeParts parts;
     private final LinkedBlockingQueue<Runnable> changes = new LinkedBlockingQueue<>(QUEUE_LIMIT);
     private final FlushTracker flushTracker = new FlushTracker();
+    private final AcknowledgementTracker acknowledgements = new AcknowledgementTracker();
     private final LoopMemory memory;
     private final ServerRequests requests;
     private final SynchronousStandbys sync;
@@ -474,6 +475,9 @@ public final class AgentLoop implements AutoCloseable {
             server = counts ? Optional.of(observation) : server;
             observedGeneration = generation;
             memory.trackSilence(observation);
+            if (observation.process().isPrimary()) {
+                trackAcknowledged(parts.log().applied().state(), observation);
+            }
             return;
         }
         accept(observation);
@@ -492,12 +496,24 @@ public final class AgentLoop implements AutoCloseable {
             flushTracker.next(state, observation, wal.flushed(), wal::forksOf).ifPresent(wal::recordFlushed);
             memory.recordWal(wal.flushed(), wal.damagedIncarnation());
         });
+        trackAcknowledged(state, observation);
         sync.update(observation, state);
         boolean serves = observation.process().isPrimary()
                 && (parts.clock().isSafe() || new LeaseCheck(parts, state.lastEpoch()).isHeldInPause());
         if (serves) {
             ownEpoch.known().ifPresent(memory::served);
         }
+    }
+
+    private void trackAcknowledged(ClusterState state, ServerObservation observation) {
+        parts.server()
+                .walSteps()
+                .ifPresent(wal -> acknowledgements
+                        .next(view(state, observation))
+                        .ifPresent(next -> {
+                            wal.recordFlushed(next);
+                            memory.recordWal(wal.flushed(), wal.damagedIncarnation());
+                        }));
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // Only the loop thread writes this field.

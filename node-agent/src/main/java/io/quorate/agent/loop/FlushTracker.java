@@ -45,7 +45,8 @@ final class FlushTracker {
                         before.incarnation(),
                         before.systemIdentifier(),
                         fork,
-                        before.isOwnTimeline() && fork.timeline().equals(recorded)));
+                        before.isOwnTimeline() && fork.timeline().equals(recorded),
+                        before.acknowledged()));
         return atFork;
     }
 }

@@ -190,12 +190,14 @@ final class NodeActions {
         if (view.state().pause().kind() == PauseState.Kind.RESUMING) {
             return renewToResume(view);
         }
+        renewals.updateAcknowledged(view);
         renewals.send(view.state(), Renewals.ownPosition(view));
         return true;
     }
 
     private boolean renewToResume(NodeView view) {
         Lease lease = view.state().lease().orElseThrow();
+        renewals.updateAcknowledged(view);
         renewals.sendToResume(
                 lease,
                 view.state().settings(),

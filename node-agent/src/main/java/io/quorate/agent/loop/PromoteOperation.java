@@ -1,5 +1,6 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.decision.LastCopy;
 import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.Promoted;
@@ -8,6 +9,7 @@ import io.quorate.consensus.command.ClusterCommand.RecordSystemIdentifier;
 import io.quorate.consensus.command.ClusterCommand.ReportPromoted;
 import io.quorate.consensus.command.ClusterCommand.ReserveTimeline;
 import io.quorate.consensus.log.ProposalOutcome;
+import io.quorate.consensus.model.Acknowledgements;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Lease;
@@ -191,8 +193,19 @@ final class PromoteOperation {
     }
 
     private boolean record(Promoted promoted) {
+        // The agent's ID is random, and one agent never uses a timeline twice.
+        boolean hasId = view.state().formatVersion() >= Acknowledgements.FORMAT;
         ReportPromoted report = new ReportPromoted(
-                parts.self(), epoch, promoted.timeline(), promoted.parentTimeline(), promoted.forkLsn());
+                parts.self(),
+                epoch,
+                promoted.timeline(),
+                promoted.parentTimeline(),
+                promoted.forkLsn(),
+                hasId ? parts.agentIncarnation().hashCode() : 0,
+                hasId
+                        && LastCopy.kept(view)
+                                .filter(own -> own.isForeignTo(view.state()))
+                                .isPresent());
         for (int i = 0; i < TRIES; i++) {
             if (proposals.propose(report).isApplied()) {
                 return true;

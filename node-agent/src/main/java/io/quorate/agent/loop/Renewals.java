@@ -1,5 +1,6 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.decision.LastCopy;
 import io.quorate.agent.fencing.LeaseClock;
 import io.quorate.agent.fencing.LeaseGuard;
 import io.quorate.agent.fencing.LeaseMargin;
@@ -14,6 +15,8 @@ import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.log.AppliedState;
 import io.quorate.consensus.log.ProposalOutcome;
 import io.quorate.consensus.log.Proposals;
+import io.quorate.consensus.model.AcknowledgedWal;
+import io.quorate.consensus.model.Acknowledgements;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
@@ -75,6 +78,7 @@ final class Renewals {
     private CompletableFuture<Void> peerExtension = CompletableFuture.completedFuture(null);
 
     private boolean arePeersRestarting;
+    private Optional<WalPosition> acknowledged = Optional.empty();
 
     /** The number of the first renewal that was sent for the restart, or 0 before that. */
     private long firstRestartRenewal;
@@ -223,6 +227,14 @@ final class Renewals {
         lastSuspicion = suspectedAt;
     }
 
+    /** Takes the acknowledged position that the next renewal carries. */
+    void updateAcknowledged(NodeView view) {
+        acknowledged = LastCopy.acknowledged(view)
+                .filter(own -> view.state().formatVersion() >= Acknowledgements.FORMAT
+                        && view.state().primary().filter(own::belongsTo).isPresent())
+                .map(AcknowledgedWal::position);
+    }
+
     /** Resets the state for a new lease, whose first renewal is due immediately. */
     void reset() {
         if (!clock.isSafe()) {
@@ -260,7 +272,7 @@ final class Renewals {
     void send(Lease lease, ClusterSettings settings, Optional<WalPosition> position) {
         SentAt sentAt = begin(lease);
         submit(
-                new RenewLease(lease.holder(), lease.epoch(), position, Optional.empty()),
+                new RenewLease(lease.holder(), lease.epoch(), position, Optional.empty(), acknowledged),
                 sentAt,
                 lease.duration(),
                 lease.epoch(),
@@ -296,7 +308,7 @@ final class Renewals {
             shortening = now;
         }
         submit(
-                new RenewLeaseFor(lease.holder(), lease.epoch(), lease.renewals(), duration, position),
+                new RenewLeaseFor(lease.holder(), lease.epoch(), lease.renewals(), duration, position, acknowledged),
                 sentAt,
                 duration,
                 lease.epoch(),
@@ -350,7 +362,7 @@ final class Renewals {
             boundResume = resumeNumber;
         }
         submit(
-                new RenewLease(lease.holder(), lease.epoch(), position, Optional.of(resumeNumber)),
+                new RenewLease(lease.holder(), lease.epoch(), position, Optional.of(resumeNumber), acknowledged),
                 sentAt,
                 lease.duration(),
                 lease.epoch(),

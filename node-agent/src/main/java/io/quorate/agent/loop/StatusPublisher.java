@@ -1,7 +1,5 @@
 package io.quorate.agent.loop;
 
-import io.quorate.agent.decision.LostWal;
-import io.quorate.agent.events.LostWalEvents;
 import io.quorate.agent.loop.eager.SuspicionMonitor;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeStatus;
@@ -24,14 +22,14 @@ final class StatusPublisher {
     private final NodeParts parts;
     private final LoopMemory memory;
     private final StatusWriter writer;
-    private final LostWalEvents lostWal;
+    private final KeptWalRecorder keptWal;
     private final Stopwatch sinceUrgent;
     private volatile Optional<NodeStatus> published = Optional.empty();
 
     StatusPublisher(NodeParts parts, LoopMemory memory) {
         this.parts = parts;
         this.memory = memory;
-        lostWal = new LostWalEvents(parts.journal());
+        keptWal = new KeptWalRecorder(parts);
         sinceUrgent = new Stopwatch(parts.nanoTime());
         sinceUrgent.restart();
         writer = new StatusWriter(
@@ -65,9 +63,7 @@ final class StatusPublisher {
         }
         published = Optional.of(status);
         parts.statuses().publish(status, isUrgent);
-        if (status.isRewindRefused()) {
-            lostWal.update(view.state(), LostWal.lossyPromotion(view).map(Promotion::timeline));
-        }
+        keptWal.update(view, status);
     }
 
     /** Returns the latest status of every node, including this one. Any thread may call this method. */

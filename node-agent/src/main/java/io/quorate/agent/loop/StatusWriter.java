@@ -2,6 +2,7 @@ package io.quorate.agent.loop;
 
 import io.quorate.agent.decision.Eligibility;
 import io.quorate.agent.decision.Fact;
+import io.quorate.agent.decision.LastCopy;
 import io.quorate.agent.decision.LostWal;
 import io.quorate.agent.decision.NodeFacts;
 import io.quorate.agent.decision.NodeFactsReader;
@@ -26,6 +27,7 @@ import io.quorate.common.Operation;
 import io.quorate.common.OperationCode;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
+import io.quorate.consensus.model.AcknowledgedWal;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.WalPosition;
@@ -118,6 +120,7 @@ final class StatusWriter {
                 Optional.empty(),
                 LogFormats.FIRST,
                 true,
+                LastCopy.acknowledged(view).map(AcknowledgedWal::position),
                 remarks(view, notElectable, failure, serverRemarks));
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.agent.observation;
 
+import io.quorate.consensus.model.AcknowledgedWal;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
@@ -10,8 +11,18 @@ import java.util.Optional;
  * incarnation and one database system, because within those the WAL only grows.
  *
  * @param isOwnTimeline whether this data directory was the primary on the timeline of the position
+ * @param acknowledged the latest acknowledged position that this data directory contains
  */
-public record FlushedWal(Incarnation incarnation, long systemIdentifier, WalPosition position, boolean isOwnTimeline) {
+public record FlushedWal(
+        Incarnation incarnation,
+        long systemIdentifier,
+        WalPosition position,
+        boolean isOwnTimeline,
+        Optional<AcknowledgedWal> acknowledged) {
+    public FlushedWal(Incarnation incarnation, long systemIdentifier, WalPosition position, boolean isOwnTimeline) {
+        this(incarnation, systemIdentifier, position, isOwnTimeline, Optional.empty());
+    }
+
     /** Returns the record that replaces the known one, or empty if the observation shows nothing further. */
     public static Optional<FlushedWal> advance(Optional<FlushedWal> known, ServerObservation seen) {
         boolean isPrimary = seen.process() == ServerProcess.PRIMARY;
@@ -28,8 +39,12 @@ public record FlushedWal(Incarnation incarnation, long systemIdentifier, WalPosi
             return Optional.empty();
         }
         boolean isOwn = isPrimary || before.flatMap(FlushedWal::ownTimeline).equals(Optional.of(position.timeline()));
-        return Optional.of(
-                new FlushedWal(seen.incarnation().get(), seen.systemIdentifier().get(), position, isOwn));
+        return Optional.of(new FlushedWal(
+                seen.incarnation().get(),
+                seen.systemIdentifier().get(),
+                position,
+                isOwn,
+                before.flatMap(FlushedWal::acknowledged)));
     }
 
     public boolean appliesTo(ServerObservation seen) {
@@ -39,5 +54,9 @@ public record FlushedWal(Incarnation incarnation, long systemIdentifier, WalPosi
 
     public Optional<Timeline> ownTimeline() {
         return isOwnTimeline ? Optional.of(position.timeline()) : Optional.empty();
+    }
+
+    public FlushedWal withAcknowledged(AcknowledgedWal next) {
+        return new FlushedWal(incarnation, systemIdentifier, position, isOwnTimeline, Optional.of(next));
     }
 }

@@ -45,6 +45,7 @@ import java.util.Optional;
  * @param formats its Raft log formats, which determine when the cluster can move to a later format
  * @param setsSenderTimeout whether its agent sets {@code wal_sender_timeout} in its own connections; false for older
  *     agents, which reserve that parameter and rely on the primary's value
+ * @param acknowledged the latest acknowledged position that its WAL contains, because no renewal carries it in a pause
  */
 public record NodeStatus(
         NodeId node,
@@ -80,6 +81,7 @@ public record NodeStatus(
         Optional<WalPosition> archived,
         LogFormats formats,
         boolean setsSenderTimeout,
+        Optional<WalPosition> acknowledged,
         Remarks remarks) {
 
     /** Returns all messages that the node reports for operators. */
@@ -205,6 +207,7 @@ public record NodeStatus(
                 archivedUpTo,
                 logFormats,
                 setsSenderTimeout,
+                acknowledged,
                 newRemarks);
     }
 }

@@ -12,15 +12,16 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The replication state of a primary. Two values are equal if the synchronous set and the progress of every standby are
- * equal.
+ * The replication state of a primary.
  *
  * @param configured the synchronous set as one session read it, which does not prove that every process uses it; empty
  *     if it is unknown or was not written by the agent
  * @param standbys the standbys, ordered by node and then epoch
  * @param moves the counts with which standby names were mapped to nodes
+ * @param recordEnd the end of the last inserted WAL record, which need not be flushed yet
  */
-public record Replication(Optional<SyncSet> configured, List<StandbyProgress> standbys, MoveCounts moves) {
+public record Replication(
+        Optional<SyncSet> configured, List<StandbyProgress> standbys, MoveCounts moves, Optional<Lsn> recordEnd) {
     private static final Comparator<StandbyProgress> ORDER = Comparator.comparing(StandbyProgress::node)
             .thenComparing(StandbyProgress::epoch)
             .thenComparing(standby -> standby.flushed().map(Lsn::value).orElse(0L), Long::compareUnsigned)
@@ -31,6 +32,10 @@ public record Replication(Optional<SyncSet> configured, List<StandbyProgress> st
 
     public Replication(Optional<SyncSet> configured, List<StandbyProgress> standbys) {
         this(configured, standbys, MoveCounts.NONE);
+    }
+
+    public Replication(Optional<SyncSet> configured, List<StandbyProgress> standbys, MoveCounts moves) {
+        this(configured, standbys, moves, Optional.empty());
     }
 
     public Replication {

@@ -3,7 +3,9 @@ package io.quorate.agent.observation;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
+import java.util.Optional;
 
 /**
  * The primary's assessment of a standby's WAL. The standby asks for it if it is not streaming, or if the Raft log does
@@ -12,8 +14,13 @@ import io.quorate.consensus.model.WalPosition;
  * @param epoch the epoch of the primary that was queried
  * @param position the end of this node's WAL at that time; the assessment does not apply to any other position
  * @param reason why the standby is not streaming, as far as that is known, for operators
+ * @param fork where the primary's history leaves this node's WAL, if they have diverged at a known position
  */
-public record UpstreamAnswer(Epoch epoch, WalPosition position, Verdict verdict, String reason) {
+public record UpstreamAnswer(Epoch epoch, WalPosition position, Verdict verdict, String reason, Optional<Lsn> fork) {
+    public UpstreamAnswer(Epoch epoch, WalPosition position, Verdict verdict, String reason) {
+        this(epoch, position, verdict, reason, Optional.empty());
+    }
+
     /**
      * How the standby's WAL relates to the primary's. Only {@link #DIVERGED} and {@link #WAL_GONE} mean that the
      * standby cannot continue with its data.
@@ -51,7 +58,7 @@ public record UpstreamAnswer(Epoch epoch, WalPosition position, Verdict verdict,
 
     /** Returns another assessment of the same position. */
     public UpstreamAnswer with(Verdict newVerdict, String newReason) {
-        return new UpstreamAnswer(epoch, position, newVerdict, newReason);
+        return new UpstreamAnswer(epoch, position, newVerdict, newReason, fork);
     }
 
     /** Returns the reason as the problem of a standby that does not stream. */

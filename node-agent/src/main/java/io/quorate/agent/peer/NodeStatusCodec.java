@@ -61,6 +61,7 @@ public final class NodeStatusCodec {
         message.setLeavesSync(status.leavesSync()).setInMaintenance(status.isInMaintenance());
         status.admitsClients().ifPresent(message::setAdmitsClients);
         status.acceptsTls().ifPresent(message::setTakesTls);
+        status.acknowledged().map(ModelCodec::toProto).ifPresent(message::setAcknowledged);
         status.archived().map(ModelCodec::toProto).ifPresent(message::setArchived);
         status.promise().ifPresent(promise -> encode(promise, message));
         status.unreachableEpoch().map(Epoch::number).ifPresent(message::setMissedEpoch);
@@ -139,6 +140,9 @@ public final class NodeStatusCodec {
                 message.hasArchived() ? Optional.of(ModelCodec.fromProto(message.getArchived())) : Optional.empty(),
                 formats(message),
                 message.getSetsSenderTimeout(),
+                message.hasAcknowledged()
+                        ? Optional.of(ModelCodec.fromProto(message.getAcknowledged()))
+                        : Optional.empty(),
                 remarks(message));
     }
 

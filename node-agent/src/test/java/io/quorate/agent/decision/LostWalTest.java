@@ -28,6 +28,8 @@ import io.quorate.common.LegacyText;
 import io.quorate.common.ProblemCode;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.Promise;
+import io.quorate.consensus.model.AcknowledgedWal;
+import io.quorate.consensus.model.Acknowledgements;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.Completeness;
@@ -276,6 +278,54 @@ class LostWalTest {
                 Observations.promised(NODE_C, EPOCH, LATER));
         assertThat(LineageEvaluation.read(view(NODE_C, forkedAtRenewal(NODE_B, reason), server(NODE_C))))
                 .isEqualTo(NodeFacts.Lineage.LOST_BY_PRIMARY);
+    }
+
+    @Test
+    void a_former_primary_is_rewound_only_if_its_acknowledged_position_survives_or_was_abandoned() {
+        ClusterState state = forkedAtRenewal(NODE_B, "the lease of node-a expired");
+        assertThat(lineageWith(RENEWED, 0, state)).isEqualTo(NodeFacts.Lineage.DIVERGED);
+        assertThat(lineageWith(LATER, 0, state)).isEqualTo(NodeFacts.Lineage.LOST_BY_PRIMARY);
+        assertThat(lineageWith(RENEWED, 5, state)).isEqualTo(NodeFacts.Lineage.LOST_BY_PRIMARY);
+
+        ClusterState accepted = state.change()
+                .acknowledgements(Acknowledgements.NONE.abandoning(TIMELINE))
+                .build();
+        assertThat(lineageWith(LATER, 0, accepted)).isEqualTo(NodeFacts.Lineage.DIVERGED);
+    }
+
+    @Test
+    void the_fork_in_the_history_file_of_the_primary_counts_even_if_the_raft_log_has_a_later_one() {
+        memory.withUpstreamAnswer(new UpstreamAnswer(
+                EPOCH.next(), LATER, UpstreamAnswer.Verdict.DIVERGED, "diverged", Optional.of(ClusterStates.FORK)));
+
+        assertThat(lineageWith(RENEWED, 0, forkedAtRenewal(NODE_B, "the lease of node-a expired")))
+                .isEqualTo(NodeFacts.Lineage.LOST_BY_PRIMARY);
+    }
+
+    @Test
+    void an_election_names_the_node_that_has_the_acknowledged_position_and_the_command_that_gives_it_up() {
+        ClusterState state = VACANT.change()
+                .acknowledgements(Acknowledgements.NONE.withPosition(Optional.of(LATER)))
+                .build();
+        Obstacle obstacle = Candidacy.of(Observations.coordinatorView(
+                                state,
+                                Observations.promised(NODE_B, EPOCH, RENEWED),
+                                Observations.promised(NODE_C, EPOCH, RENEWED))
+                        .cluster())
+                .choice()
+                .obstacle()
+                .orElseThrow();
+
+        assertThat(obstacle.reason()).endsWith("waiting for node-a");
+        assertThat(obstacle.hint().commands()).containsExactly("clusterctl failover --to node-b");
+    }
+
+    private NodeFacts.Lineage lineageWith(WalPosition acknowledged, long promotionId, ClusterState state) {
+        memory.withWal(
+                FlushedWal.advance(Optional.empty(), server(NODE_A).build())
+                        .map(own -> own.withAcknowledged(new AcknowledgedWal(acknowledged, EPOCH, promotionId))),
+                Optional.empty());
+        return LineageEvaluation.read(view(NODE_A, state, server(NODE_A)));
     }
 
     private static String grantReason(ClusterState state, NodeStatus... statuses) {

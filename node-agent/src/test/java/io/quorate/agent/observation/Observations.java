@@ -119,6 +119,7 @@ public final class Observations {
                 Optional.empty(),
                 LogFormats.FIRST,
                 true,
+                Optional.empty(),
                 Remarks.NONE);
     }
 

@@ -56,6 +56,7 @@ public final class StatusBuilder {
     private Optional<Operation> operation = Optional.empty();
     private Optional<String> httpUrl = Optional.empty();
     private Optional<Boolean> acceptsTls = Optional.empty();
+    private Optional<WalPosition> acknowledged = Optional.empty();
     private Optional<WalPosition> archived = Optional.empty();
     private LogFormats formats = new LogFormats(ClusterState.FORMAT_VERSION, ClusterState.FORMAT_VERSION);
     private boolean setsSenderTimeout = true;
@@ -295,6 +296,12 @@ public final class StatusBuilder {
                 archived,
                 formats,
                 setsSenderTimeout,
+                acknowledged,
                 remarks);
+    }
+
+    public StatusBuilder acknowledged(WalPosition position) {
+        acknowledged = Optional.of(position);
+        return this;
     }
 }

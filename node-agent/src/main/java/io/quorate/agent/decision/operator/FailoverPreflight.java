@@ -19,7 +19,9 @@ public final class FailoverPreflight {
             .and(Condition.single(
                     "the target does not hold the lease",
                     target -> ClusterConditions.when(holdsLease(target), target.node() + " already holds the lease")))
-            .and(Condition.single("the lease holder is not a healthy primary", FailoverPreflight::healthy))
+            .and(Condition.single(
+                    "the lease holder is not a healthy primary, or the target keeps commits that the primary lacks",
+                    FailoverPreflight::healthy))
             .and(Target.NO_MAINTENANCE_REQUESTED)
             .and(new Condition<>(
                     "the target can be promoted: it runs PostgreSQL with this cluster's data, is reachable and replays WAL, and its agent reports no obstacle; its priority and any missing WAL are ignored",
@@ -48,8 +50,15 @@ public final class FailoverPreflight {
     private static Optional<String> healthy(Target target) {
         return target.view()
                 .holder()
-                .filter(holder -> !holdsLease(target) && isHealthy(target.view(), holder))
+                .filter(holder -> !holdsLease(target)
+                        && isHealthy(target.view(), holder)
+                        && !keepsLostCommits(target.view(), target.node()))
                 .map(holder -> holder + " is a healthy primary: use a switchover instead, which loses no data");
+    }
+
+    /** Returns true for a node to which no switchover is possible, because it has another history. */
+    private static boolean keepsLostCommits(ClusterView view, NodeId node) {
+        return view.fresh(node).filter(NodeStatus::isRewindRefused).isPresent();
     }
 
     private static boolean isHealthy(ClusterView view, NodeId holder) {
@@ -60,7 +69,10 @@ public final class FailoverPreflight {
 
     private static List<String> findings(ClusterView view, NodeId target) {
         String old = view.holder()
-                .map(node -> node + " holds the lease but is not a healthy primary: its lease must end first")
+                .map(node -> isHealthy(view, node)
+                        ? node + " is the primary and will be stopped: all its commits since it left the history of "
+                                + target + " will be lost"
+                        : node + " holds the lease but is not a healthy primary: its lease must end first")
                 .orElse("no node holds the lease");
         String position = view.fresh(target)
                 .flatMap(NodeStatus::lsn)

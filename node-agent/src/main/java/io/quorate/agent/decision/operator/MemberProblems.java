@@ -44,7 +44,25 @@ final class MemberProblems {
     private MemberProblems() {}
 
     static Stream<Finding> find(ClusterView view) {
-        return view.state().members().values().stream().flatMap(member -> of(view, member));
+        return view.state().members().values().stream()
+                .flatMap(member -> Stream.concat(keptWhileAway(view, member), of(view, member)));
+    }
+
+    /** Reports the recorded refusal of a rewind while the node cannot report it, or its reports are not shown. */
+    private static Stream<Finding> keptWhileAway(ClusterView view, Member member) {
+        return when(
+                        view.state().acknowledgements().keptBy().contains(member.id())
+                                && (view.fresh(member.id()).isEmpty() || member.isMaintenanceRequested()),
+                        member,
+                        ProblemCode.REWIND_REFUSED,
+                        "has acknowledged commits in its data directory that the primary may lack")
+                .map(finding -> member.isMaintenanceRequested()
+                        ? finding
+                        : finding.withHint(Hint.of(
+                                "start the agent of " + member.id()
+                                        + " to read those rows; if it exits because its Raft log contradicts the leader's,"
+                                        + " run 'quorate-agent repair-raft' there first, which keeps the data",
+                                "quorate-agent repair-raft")));
     }
 
     private static Stream<Finding> of(ClusterView view, Member member) {
@@ -238,10 +256,12 @@ final class MemberProblems {
                 .filter(problem -> !isPossibleSuccessor(view, member)
                         || !status.notElectable().equals(Optional.of(problem)))
                 .map(problem -> Finding.of(member.id(), problem))
-                .map(finding -> finding.withSeverity(
-                        status.role() == NodeRole.PRIMARY && finding.severity() == ProblemSeverity.WRITES_WAIT
-                                ? ProblemSeverity.WRITES_WAIT
-                                : ProblemSeverity.NODE));
+                .map(finding -> finding.severity() == ProblemSeverity.WRITES_MISSING
+                        ? finding
+                        : finding.withSeverity(
+                                status.role() == NodeRole.PRIMARY && finding.severity() == ProblemSeverity.WRITES_WAIT
+                                        ? ProblemSeverity.WRITES_WAIT
+                                        : ProblemSeverity.NODE));
     }
 
     /** Reports the node's last failure, unless another problem already gives it as the cause. */

@@ -14,6 +14,7 @@ import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -208,7 +209,9 @@ public final class SuspicionMonitor implements AutoCloseable {
      * a primary.
      */
     private static Object progress(ServerObservation seen) {
-        return seen.process() == ServerProcess.PRIMARY ? seen.replication() : seen.position();
+        return seen.process() == ServerProcess.PRIMARY
+                ? List.of(seen.replication().configured(), seen.replication().standbys())
+                : seen.position();
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.config;
 
 import io.quorate.agent.observation.ReceiverState;
 import io.quorate.agent.observation.Replication;
+import io.quorate.agent.postgres.format.WalPage;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.consensus.model.Epoch;
@@ -20,6 +21,7 @@ import java.util.Set;
  *
  * @param primaryPosition the end of the flushed WAL; empty in recovery
  * @param insertedLsn the end of the inserted WAL, whether flushed or not; empty in recovery
+ * @param recordEnd the same position without a page header that follows the last record
  * @param receivedLsn the last received LSN; misleading on its own, because after a restart without an upstream it is
  *     the start of a segment
  * @param list the value of synchronous_standby_names
@@ -33,6 +35,7 @@ public record SessionObservation(
         boolean isInRecovery,
         Optional<WalPosition> primaryPosition,
         Optional<Lsn> insertedLsn,
+        Optional<Lsn> recordEnd,
         Optional<Lsn> receivedLsn,
         Optional<Lsn> replayLsn,
         ReceiverState receiver,
@@ -88,7 +91,8 @@ public record SessionObservation(
             + " CASE WHEN NOT r.yes THEN (" + StandbyProgressReader.QUERY + ") END,"
             + " CASE WHEN NOT r.yes THEN pg_current_wal_insert_lsn()::text END,"
             + " CASE WHEN r.yes THEN NULLIF(current_setting('recovery_min_apply_delay'), '0') END,"
-            + " split_part(current_setting('server_version'), ' ', 1)"
+            + " split_part(current_setting('server_version'), ' ', 1),"
+            + " current_setting('wal_block_size'), pg_size_bytes(current_setting('wal_segment_size'))::text"
             + " FROM (SELECT pg_is_in_recovery() AS yes) r";
 
     /**
@@ -115,6 +119,11 @@ public record SessionObservation(
                 isInRecovery,
                 position(row.get(2), row.get(1)),
                 row.get(15).map(Lsn::parse),
+                row.get(15)
+                        .map(inserted -> recordEnd(
+                                Lsn.parse(inserted),
+                                Long.parseLong(row.get(18).orElseThrow()),
+                                Long.parseLong(row.get(19).orElseThrow()))),
                 row.get(3).map(Lsn::parse),
                 row.get(4).map(Lsn::parse),
                 isInRecovery ? receiver(row) : ReceiverState.STOPPED,
@@ -128,12 +137,24 @@ public record SessionObservation(
                 row.get(14));
     }
 
+    /** The insert position is where the next record begins, which is after the header if the last one has filled its page. */
+    private static Lsn recordEnd(Lsn inserted, long pageBytes, long segmentBytes) {
+        long offset = Long.remainderUnsigned(inserted.value(), pageBytes);
+        boolean isFirstPage = Long.remainderUnsigned(inserted.value(), segmentBytes) < pageBytes;
+        return offset == (isFirstPage ? WalPage.LONG_HEADER : WalPage.SHORT_HEADER)
+                ? new Lsn(inserted.value() - offset)
+                : inserted;
+    }
+
     /** Returns the state of the standbys, whose names depend on how often they have moved. */
     public Replication replication(MoveCounts moves) {
         return isInRecovery
                 ? Replication.NONE
                 : new Replication(
-                        SyncList.parse(list, epoch, moves), StandbyProgressReader.read(standbys, moves), moves);
+                        SyncList.parse(list, epoch, moves),
+                        StandbyProgressReader.read(standbys, moves),
+                        moves,
+                        recordEnd);
     }
 
     /**

@@ -4,6 +4,8 @@ import io.quorate.agent.observation.FlushedWal;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.PeriodicTask;
 import io.quorate.agent.os.StateFile;
+import io.quorate.consensus.model.AcknowledgedWal;
+import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
@@ -27,7 +29,8 @@ public final class FlushedWalFile implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FlushedWalFile.class);
     private static final Duration INTERVAL = Duration.ofSeconds(1);
     private static final Pattern RECORD =
-            Pattern.compile("(\\S+) system=(\\d+) timeline=(\\d+) lsn=(\\S+) primary=(true|false)\n");
+            Pattern.compile("(\\S+) system=(\\d+) timeline=(\\d+) lsn=(\\S+) primary=(true|false)"
+                    + "(?: acknowledged=(\\d+):(\\S+) epoch=(\\d+) promotion=(-?\\d+))?\n");
 
     private final Path file;
     private final DurableFiles writer;
@@ -70,7 +73,8 @@ public final class FlushedWalFile implements AutoCloseable {
     public void limitTo(WalPosition end) throws IOException {
         latest = latest.map(known -> known.position().timeline().equals(end.timeline())
                         && known.position().reaches(end)
-                ? new FlushedWal(known.incarnation(), known.systemIdentifier(), end, known.isOwnTimeline())
+                ? new FlushedWal(
+                        known.incarnation(), known.systemIdentifier(), end, known.isOwnTimeline(), known.acknowledged())
                 : known);
         write();
     }
@@ -86,8 +90,15 @@ public final class FlushedWalFile implements AutoCloseable {
                     flushed.incarnation() + " system=" + Long.toUnsignedString(flushed.systemIdentifier())
                             + " timeline=" + flushed.position().timeline() + " lsn="
                             + flushed.position().lsn()
-                            + " primary=" + flushed.isOwnTimeline() + "\n");
+                            + " primary=" + flushed.isOwnTimeline()
+                            + flushed.acknowledged().map(FlushedWalFile::text).orElse("") + "\n");
         }
+    }
+
+    /** Earlier agents cannot read this part, but it exists only in a storage format that they do not support. */
+    private static String text(AcknowledgedWal wal) {
+        return " acknowledged=" + wal.position().timeline() + ":"
+                + wal.position().lsn() + " epoch=" + wal.epoch().number() + " promotion=" + wal.promotionId();
     }
 
     private static FlushedWal parse(String text) {
@@ -99,7 +110,12 @@ public final class FlushedWalFile implements AutoCloseable {
                 new Incarnation(record.group(1)),
                 Long.parseUnsignedLong(record.group(2)),
                 new WalPosition(new Timeline(Long.parseLong(record.group(3))), Lsn.parse(record.group(4))),
-                Boolean.parseBoolean(record.group(5)));
+                Boolean.parseBoolean(record.group(5)),
+                Optional.ofNullable(record.group(6))
+                        .map(timeline -> new AcknowledgedWal(
+                                new WalPosition(new Timeline(Long.parseLong(timeline)), Lsn.parse(record.group(7))),
+                                new Epoch(Long.parseLong(record.group(8))),
+                                Long.parseLong(record.group(9)))));
     }
 
     @Override

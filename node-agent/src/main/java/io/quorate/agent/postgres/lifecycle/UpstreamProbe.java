@@ -200,7 +200,8 @@ public final class UpstreamProbe {
     }
 
     private UpstreamAnswer diverged(WalPosition end, Optional<Divergence> divergence) {
-        return answer(
+        return new UpstreamAnswer(
+                upstream.epoch(),
                 end,
                 Verdict.DIVERGED,
                 "the standby's WAL ends at " + end.lsn() + " on timeline " + end.timeline()
@@ -208,7 +209,8 @@ public final class UpstreamProbe {
                         + divergence
                                 .map(Divergence::fork)
                                 .map(fork -> ": they diverged at " + fork.lsn() + " on timeline " + fork.timeline())
-                                .orElse(""));
+                                .orElse(""),
+                divergence.map(found -> found.fork().lsn()));
     }
 
     /** Requests the segment that contains {@code next}, where the standby has to continue. */

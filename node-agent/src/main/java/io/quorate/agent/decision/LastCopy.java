@@ -1,0 +1,85 @@
+package io.quorate.agent.decision;
+
+import io.quorate.agent.observation.FlushedWal;
+import io.quorate.agent.observation.NodeView;
+import io.quorate.consensus.model.AcknowledgedWal;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.Timeline;
+import java.util.Optional;
+
+/**
+ * Decides whether this node may have the last copy of acknowledged commits. Every automatic rewind and rebuild depends on
+ * this decision, so saved WAL contains such commits only after an operator has accepted their loss. The decision starts
+ * from the node's own record, and therefore also holds if the Raft log has forgotten entries.
+ */
+public final class LastCopy {
+    private LastCopy() {}
+
+    /** Returns the latest acknowledged position that this copy of the cluster's database contains. */
+    public static Optional<AcknowledgedWal> acknowledged(NodeView view) {
+        return view.memory()
+                .flushedWal()
+                .filter(flushed -> flushed.appliesTo(view.server())
+                        && view.server().systemIdentifier().equals(view.state().systemIdentifier()))
+                .flatMap(FlushedWal::acknowledged);
+    }
+
+    /** Returns this node's record if the cluster's history lacks it, and the loss has not been accepted. */
+    public static Optional<AcknowledgedWal> kept(NodeView view) {
+        return acknowledged(view)
+                .filter(unused -> view.isCaughtUp() && !isLastPrimaryByForce(view))
+                .filter(own -> own.isLostIn(view.state())
+                        || (LineageEvaluation.reportedFork(view)
+                                        .filter(own.position().lsn()::isAfter)
+                                        .isPresent()
+                                && !own.isAbandonedIn(view.state())));
+    }
+
+    /** Returns true if this node has made its foreign history the cluster's, but nothing has been acknowledged since. */
+    private static boolean isLastPrimaryByForce(NodeView view) {
+        return foreignPromotionAfter(
+                        view.state(),
+                        acknowledged(view).orElseThrow().position().timeline())
+                .filter(promotion -> promotion.holder().equals(view.self()))
+                .isPresent();
+    }
+
+    /** Returns true if only the primary's history file shows where the cluster has left the timeline of this node's record. */
+    static boolean isForkUnrecorded(NodeView view) {
+        return acknowledged(view)
+                .filter(own -> !own.isAbandonedIn(view.state()))
+                .map(own -> own.position().timeline())
+                .flatMap(own -> view.state()
+                        .walHistory()
+                        .promotionFrom(own)
+                        .filter(next -> !next.parentTimeline().equals(own)))
+                .isPresent();
+    }
+
+    /**
+     * Returns true if the number of this node's timeline may stand for other WAL on the primary. Neither streaming nor
+     * pg_rewind would notice that, so the node needs a clone.
+     */
+    public static boolean hasAmbiguousTimeline(NodeView view) {
+        ClusterState state = view.state();
+        boolean isReused = acknowledged(view)
+                .filter(own -> own.isForeignTo(state) && !isLastPrimaryByForce(view))
+                .flatMap(own -> state.walHistory().promotionTo(own.position().timeline()))
+                .isPresent();
+        // A new clone has no record until it has reached the primary's timeline.
+        return isReused
+                || acknowledged(view)
+                        .flatMap(own ->
+                                foreignPromotionAfter(state, own.position().timeline()))
+                        .filter(promotion -> !promotion.holder().equals(view.self()))
+                        .isPresent();
+    }
+
+    private static Optional<Promotion> foreignPromotionAfter(ClusterState state, Timeline timeline) {
+        return state.history().stream()
+                .filter(promotion ->
+                        promotion.isForeign() && promotion.timeline().isAfter(timeline))
+                .reduce((earlier, later) -> later);
+    }
+}
