@@ -73,6 +73,7 @@ parts_by_subject() {
     slow_part elections ElectionIT,PausedPrimaryIT,PriorityIT,WitnessIT,DisasterIT,SyncRaceIT,PolicyIT
     prepare='ensure libfaketime' slow_part fencing FencingIT,FreezeIT,KillIT,CutIT,FalseClockIT,RenamedDirectoryIT,StoppedAgentIT,StartLockIT
     slow_part rewinds '*Rejoin*IT,DivergentWalIT,IncompleteRecordIT,LostPromotionIT,InterruptedCrashRecoveryIT'
+    slow_part "reverted nodes" RevertedNodeIT
     slow_part rebuilds '*Rebuild*IT,AbandonedStandbyIT,LargeCatchUpIT,PermanentSlotsIT,LogicalReplicationIT,RefusalIT'
     slow_part membership BootstrapIT,InvitationIT,MembershipIT,AddressesIT,RecoverQuorumIT,RaftRepairIT
     slow_part maintenance InPlaceRestartIT,RollingRestartIT,SettingsIT,MaintenanceIT,PauseIT,ScheduleIT,StopNodeIT

@@ -8,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -87,39 +86,6 @@ class RaftRepairIT {
 
     @Tag("slow")
     @Test
-    void a_node_whose_history_is_contradicted_keeps_its_data_until_an_operator_decides() throws IOException {
-        try (LocalCluster cluster = start(ClusterShape.TWO_AND_A_WITNESS)) {
-            cluster.crash(WITNESS, "host");
-            shell(cluster, WITNESS, "echo earlier boot | tee raft/*/last-run && tar cf earlier.tar raft state");
-            AgentLog witness = AgentLog.of(cluster.node(WITNESS));
-            cluster.start(WITNESS);
-            cluster.awaitThat("the witness runs", TIMEOUT, witness::isRunning);
-            cluster.succeed("clusterctl", "wait", "--for", "healthy");
-            cluster.awaitHealthy(TIMEOUT);
-            String primary = writeWithoutStandby(cluster);
-            String stale = cluster.dataNamesExcept(primary).get(0);
-            cluster.crashHosts(List.of(primary, WITNESS));
-            shell(cluster, WITNESS, "rm -r raft state && tar xpf earlier.tar");
-            shell(cluster, stale, "echo earlier boot | tee raft/*/last-run");
-            cluster.start(WITNESS);
-            cluster.start(stale);
-            cluster.await(
-                    "the stale standby is promoted",
-                    TIMEOUT,
-                    now -> now.primary().equals(Optional.of(stale)));
-            AgentLog log = AgentLog.of(cluster.node(primary));
-
-            assertRefusesToStart(cluster, primary, "contradict the leader's");
-
-            assertThat(log.since()).noneMatch(line -> line.contains("REWIND") || line.contains("CLONE"));
-            agent(cluster, primary, "repair-raft").checkedOutput();
-            cluster.start(primary);
-            cluster.awaitHealthy(TIMEOUT);
-        }
-    }
-
-    @Tag("slow")
-    @Test
     void a_single_node_recovers_with_the_command_that_it_names() throws IOException {
         try (LocalCluster cluster = start(ClusterShape.ofData(1))) {
             write(cluster);
@@ -163,7 +129,7 @@ class RaftRepairIT {
         }
     }
 
-    private static LocalCluster start(ClusterShape shape) throws IOException {
+    static LocalCluster start(ClusterShape shape) throws IOException {
         LocalCluster cluster = LocalCluster.up(shape);
         cluster.awaitThat(
                 "the cluster uses the latest format",
@@ -183,7 +149,7 @@ class RaftRepairIT {
         return primary;
     }
 
-    private static void write(LocalCluster cluster) {
+    static void write(LocalCluster cluster) {
         cluster.succeed("psql", "-c", "CREATE TABLE kept AS SELECT generate_series(1, 300)");
     }
 
@@ -194,7 +160,7 @@ class RaftRepairIT {
         Files.write(segment, content);
     }
 
-    private static void assertRefusesToStart(LocalCluster cluster, String node, String message) {
+    static void assertRefusesToStart(LocalCluster cluster, String node, String message) {
         AgentLog log = AgentLog.of(cluster.node(node));
         cluster.run("start", node);
         cluster.awaitThat("the restart loop ends", TIMEOUT, () -> log.contains("code 5 and will not be restarted"));
@@ -224,11 +190,11 @@ class RaftRepairIT {
         assertThat(log.since()).noneMatch(line -> line.contains("CLONE"));
     }
 
-    private static ProgramRun agent(LocalCluster cluster, String node, String command, String... options) {
+    static ProgramRun agent(LocalCluster cluster, String node, String command, String... options) {
         return cluster.agent(cluster.node(node).resolve("quorate-agent.yaml"), command, options);
     }
 
-    private static String shell(LocalCluster cluster, String node, String script) {
+    static String shell(LocalCluster cluster, String node, String script) {
         return cluster.succeed("/bin/sh", "-c", "cd '" + cluster.node(node) + "' && " + script)
                 .checkedOutput();
     }
