@@ -488,10 +488,11 @@ public final class AgentLoop implements AutoCloseable {
         observedGeneration = generation();
         ClusterState state = parts.log().applied().state();
         memory.recordObservation(observation, ownStatus.isPrimaryUp(state));
-        memory.recordInterruptedRewind(parts.server()
-                .rejoinSteps()
-                .filter(RejoinSteps::canResumeRewind)
-                .isPresent());
+        memory.rejoin()
+                .recordInterruptedRewind(parts.server()
+                        .rejoinSteps()
+                        .filter(RejoinSteps::canResumeRewind)
+                        .isPresent());
         parts.server().walSteps().ifPresent(wal -> {
             flushTracker.next(state, observation, wal.flushed(), wal::forksOf).ifPresent(wal::recordFlushed);
             memory.recordWal(wal.flushed(), wal.damagedIncarnation());

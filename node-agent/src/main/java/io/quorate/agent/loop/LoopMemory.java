@@ -21,9 +21,7 @@ import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.observation.SwitchoverActivity;
 import io.quorate.agent.observation.TcpPort;
-import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.ServerError;
 import io.quorate.common.Operation;
 import io.quorate.common.OperationCode;
 import io.quorate.common.Remark;
@@ -52,31 +50,8 @@ final class LoopMemory {
     private static final Duration OVERLOAD = Duration.ofSeconds(10);
 
     private static final Duration FAILED_EPOCH_RETENTION = Duration.ofSeconds(15);
-    private static final int MAX_FAILED_STARTS = 3;
-    private static final int MAX_FAILED_REWINDS = 3;
-    /**
-     * How often a rewind is retried after losing its source. A clone from such a source would fail too. The limit
-     * covers the case that pg_rewind itself makes the source crash.
-     */
-    private static final int MAX_LOST_REWIND_SOURCES = 30;
-    /**
-     * How long starts must keep failing before the data counts as unusable. A late mount or a briefly full disk is no
-     * reason to discard data.
-     */
-    private static final Duration UNUSABLE = Duration.ofSeconds(30);
-    /**
-     * The minimum interval between clones that replace unusable data, because each one leaves the previous data
-     * directory on disk.
-     */
-    private static final Duration BETWEEN_CLONES = Duration.ofDays(1);
-
-    /**
-     * How long a failed clone is reported. The operator may check only after the previous data directory is in use
-     * again.
-     */
-    private static final Duration CLONE_FAILURE_REPORT_TIME = Duration.ofMinutes(10);
     /** How long a failed operation is reported. Any operation that is still needed is retried long before this. */
-    private static final Duration FAILURE_REPORT_TIME = CLONE_FAILURE_REPORT_TIME;
+    private static final Duration FAILURE_REPORT_TIME = Duration.ofMinutes(10);
 
     /** The operations that stop a primary cleanly, after which it may be started again on the same timeline. */
     private static final Set<OperationCode> PLANNED_STOPS =
@@ -104,9 +79,7 @@ final class LoopMemory {
     private final Stopwatch sinceSlow;
     private final Stopwatch sinceFailedOperation;
     private final Stopwatch sinceFailedEpoch;
-    private final Stopwatch unusable;
-    private final Stopwatch sinceClone;
-    private final Stopwatch sinceFailedClone;
+    private final RejoinMemory rejoin;
     private final PostponedHandOver handOver;
     private final UnfinishedRequest unfinished;
     private final Stopwatch uptime;
@@ -124,24 +97,16 @@ final class LoopMemory {
     private Optional<Epoch> failedEpoch = Optional.empty();
     private Optional<Epoch> confirmedEpoch = Optional.empty();
     private Optional<ElectionPromise> cut = Optional.empty();
-    private Optional<UpstreamAnswer> upstreamAnswer = Optional.empty();
     private Optional<WalPosition> position = Optional.empty();
     private Optional<Remark> failure = Optional.empty();
-    private Optional<Remark> cloneFailure = Optional.empty();
     private Optional<Lsn> replayed = Optional.empty();
-    private boolean wasCloneRequested;
     private boolean isRejoinFailure;
-    private boolean rewindTried;
-    private boolean hasInterruptedRewind;
-    private int failedRewinds;
-    private int lostRewindSources;
     private boolean restartInPlace;
     private Optional<WalPosition> servedPosition = Optional.empty();
     private Optional<FlushedWal> flushedWal = Optional.empty();
     private Optional<Incarnation> damagedIncarnation = Optional.empty();
     private long failedSwitchover;
     private ServerRequest request = ServerRequest.NONE;
-    private int failedStarts;
     private boolean isStopping;
     private DetectorResult detectorResult = DetectorResult.NONE;
 
@@ -162,11 +127,13 @@ final class LoopMemory {
         sinceSlow = new Stopwatch(nanoTime);
         sinceFailedOperation = new Stopwatch(nanoTime);
         sinceFailedEpoch = new Stopwatch(nanoTime);
-        unusable = new Stopwatch(nanoTime);
-        sinceClone = new Stopwatch(nanoTime);
-        sinceFailedClone = new Stopwatch(nanoTime);
+        rejoin = new RejoinMemory(nanoTime);
         handOver = new PostponedHandOver(nanoTime);
         unfinished = new UnfinishedRequest(nanoTime);
+    }
+
+    RejoinMemory rejoin() {
+        return rejoin;
     }
 
     NodeMemory view() {
@@ -178,8 +145,8 @@ final class LoopMemory {
                 servedEpoch,
                 withoutLease.elapsed(),
                 failedEpoch,
-                rewindTried,
-                hasInterruptedRewind && !rewindTried,
+                rejoin.isRewindTried(),
+                rejoin.canResumeRewind(),
                 restartInPlace,
                 servedPosition,
                 flushedWal,
@@ -195,9 +162,9 @@ final class LoopMemory {
                 sinceStreamed.isRunning()
                         && sinceStreamed.elapsed().compareTo(StandbySelection.MAX_DISCONNECTED_TIME) < 0,
                 upstreamTrial.mayCascade(),
-                isDataUnusable(),
+                rejoin.isDataUnusable(),
                 areSlotsDue(),
-                upstreamAnswer,
+                rejoin.upstreamAnswer(),
                 port,
                 request,
                 unfinished.isPresent(),
@@ -253,8 +220,7 @@ final class LoopMemory {
         boolean isStandby = observation.process() == ServerProcess.IN_RECOVERY;
         if (isStandby || observation.process() == ServerProcess.PRIMARY) {
             servedPosition = isStandby ? Optional.empty() : observation.position();
-            failedStarts = 0;
-            unusable.stop();
+            rejoin.resetStarts();
         }
         boolean isHealthy = observation.receiver().isStreaming() || observation.process() == ServerProcess.PRIMARY;
         if (isHealthy && sinceFailedOperation.elapsed().compareTo(FAILURE_REPORT_TIME) > 0) {
@@ -267,15 +233,10 @@ final class LoopMemory {
         }
     }
 
-    /**
-     * Ends the report of a failed attempt to make this node stream. After a failed request, a standby streams with the
-     * data that the operator wanted to replace, so that failure is still reported.
-     */
+    /** Ends the report of a failed attempt to make this node stream. */
     private void forgetRejoinFailure(boolean isPrimary) {
-        if (isPrimary || !wasCloneRequested) {
-            sinceFailedClone.stop();
-        }
-        if (isRejoinFailure && !(sinceFailedClone.isRunning() && failure.equals(cloneFailure))) {
+        rejoin.rejoined(isPrimary);
+        if (isRejoinFailure && !failure.equals(rejoin.unresolvedCloneFailure())) {
             failure = Optional.empty();
         }
     }
@@ -312,8 +273,7 @@ final class LoopMemory {
         boolean isStable = isStreamStable();
         notStreaming.track(isExpected && !isStable && !isDelayed);
         if (isStreaming) {
-            resetRewinds();
-            upstreamAnswer = upstreamAnswer.filter(answer -> !isStable && answer.isWalRemoved());
+            rejoin.streamed(isStable);
         }
     }
 
@@ -351,11 +311,11 @@ final class LoopMemory {
         this.isNonDisruptive = isNonDisruptive;
         predatesElection = false;
         if (name.code() == OperationCode.CLONE) {
-            sinceFailedClone.stop();
+            rejoin.cloneStarted();
         }
         if (!isNonDisruptive) {
             cut = Optional.empty();
-            upstreamAnswer = Optional.empty();
+            rejoin.forgetUpstreamAnswer();
             orphans.reset();
         }
         if (!isNonDisruptive && !PLANNED_STOPS.contains(name.code())) {
@@ -418,63 +378,17 @@ final class LoopMemory {
         cut = Optional.of(position);
     }
 
-    /** Records the result of a fenced start. */
-    void started(ActionResult<WalPosition> result) {
-        boolean isForData = result instanceof ActionResult.Failed<WalPosition> failed && failed.isCausedByData();
-        failedStarts = isForData ? failedStarts + 1 : 0;
-        unusable.track(isForData);
-    }
-
-    private boolean isDataUnusable() {
-        return failedStarts >= MAX_FAILED_STARTS
-                && unusable.elapsed().compareTo(UNUSABLE) > 0
-                && (!sinceClone.isRunning() || sinceClone.elapsed().compareTo(BETWEEN_CLONES) > 0);
-    }
-
-    /**
-     * Records the result of a clone. After a failed clone, for example because the data directory is a mount point, the
-     * old data may be tried again.
-     */
-    void cloned(ActionResult<Void> result, boolean isRequested) {
-        wasCloneRequested = isRequested;
-        if (result instanceof ActionResult.Done<Void> && failedStarts >= MAX_FAILED_STARTS) {
-            sinceClone.restart();
-        }
-        failedStarts = 0;
-        unusable.stop();
-        if (result instanceof ActionResult.Failed<Void> failed
-                && !failed.reason().equals(Operations.INTERRUPTED_BY_ELECTION)) {
-            cloneFailure = Optional.of(StandbyActions.CLONING.failure(ServerError.brief(failed.reason())));
-            sinceFailedClone.restart();
-        } else {
-            sinceFailedClone.stop();
-        }
-    }
-
     /**
      * Discards everything that is known about the server and its data, because an operator may change both during
      * maintenance.
      */
     void resetForMaintenance() {
         cut = Optional.empty();
-        upstreamAnswer = Optional.empty();
-        resetRewinds();
-        failedStarts = 0;
-        unusable.stop();
+        rejoin.reset();
     }
 
-    /** Decides whether the rewind is tried again. Otherwise a node that still cannot follow is cloned. */
     void rewound(ActionResult<Void> result) {
-        if (!(result instanceof ActionResult.Failed<Void> failed)) {
-            rewindTried = true;
-        } else if (request != ServerRequest.REINIT) {
-            rewindTried |= switch (failed.extent()) {
-                case BEFORE_BEGIN -> false;
-                case SOURCE_LOST -> ++lostRewindSources >= MAX_LOST_REWIND_SOURCES;
-                case NOT_KNOWN, COMMITS_BLOCKED -> ++failedRewinds >= MAX_FAILED_REWINDS;
-                case FOR_DATA -> true;
-            };
-        }
+        rejoin.rewound(result, request);
     }
 
     void recordWal(Optional<FlushedWal> flushed, Optional<Incarnation> damaged) {
@@ -482,24 +396,9 @@ final class LoopMemory {
         damagedIncarnation = damaged;
     }
 
-    void recordInterruptedRewind(boolean canBeResumed) {
-        hasInterruptedRewind = canBeResumed;
-    }
-
-    private void resetRewinds() {
-        rewindTried = false;
-        failedRewinds = 0;
-        lostRewindSources = 0;
-    }
-
     /** Clears the failure of the last operation, because the operator has requested a different one. */
     void clearFailure() {
         failure = Optional.empty();
-    }
-
-    /** Records the primary's assessment of this standby's WAL. */
-    void recordUpstreamAnswer(UpstreamAnswer reply) {
-        upstreamAnswer = Optional.of(reply);
     }
 
     private boolean areSlotsDue() {
@@ -567,11 +466,10 @@ final class LoopMemory {
      * Returns the server's remarks, plus the failure of a recent clone even if other operations have succeeded since.
      */
     Remarks remarks(Remarks serverRemarks) {
-        boolean isReported =
-                sinceFailedClone.isRunning() && sinceFailedClone.elapsed().compareTo(CLONE_FAILURE_REPORT_TIME) < 0;
-        return isReported && !cloneFailure.equals(failure)
-                ? cloneFailure.map(serverRemarks::and).orElse(serverRemarks)
-                : serverRemarks;
+        Optional<Remark> cloneFailure = rejoin.recentCloneFailure();
+        return cloneFailure.equals(failure)
+                ? serverRemarks
+                : cloneFailure.map(serverRemarks::and).orElse(serverRemarks);
     }
 
     /** Returns the failure of the last operation, or an empty string after a success. */

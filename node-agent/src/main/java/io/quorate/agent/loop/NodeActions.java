@@ -248,7 +248,7 @@ final class NodeActions {
         if (isHolder) {
             return asHolder(view, STARTING, starting);
         }
-        return run(STARTING, false, starting, memory::started);
+        return run(STARTING, false, starting, memory.rejoin()::started);
     }
 
     /** Starts the server on its timeline. If that fails, the rule table starts it fenced and promotes it. */

@@ -228,7 +228,7 @@ final class StandbyActions {
 
     /** Records the primary's response, and logs its reason only if that has changed. */
     private void recordAnswer(Upstream upstream, UpstreamAnswer answer) {
-        memory.recordUpstreamAnswer(answer);
+        memory.rejoin().recordUpstreamAnswer(answer);
         boolean isSame = lastAnswer.equals(Optional.of(answer));
         lastAnswer = Optional.of(answer);
         readyInARow = answer.verdict() == Verdict.READY && isSame ? readyInARow + 1 : 0;
@@ -262,7 +262,7 @@ final class StandbyActions {
                 requests.cloning(server, view, wake, CLONE_STALL, operations::stopYielding);
         return runner.run(CLONING, false, operations.yielding(cloning), result -> {
             if (!requests.isCloneCancelled()) {
-                memory.cloned(result, isRequested);
+                memory.rejoin().cloned(result, isRequested);
             }
             requests.cloned(result);
         });

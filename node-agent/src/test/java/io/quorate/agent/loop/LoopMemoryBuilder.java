@@ -40,12 +40,12 @@ public final class LoopMemoryBuilder {
 
     /** Records the primary's response about its WAL. */
     public LoopMemoryBuilder withUpstreamAnswer(UpstreamAnswer answer) {
-        memory.recordUpstreamAnswer(answer);
+        memory.rejoin().recordUpstreamAnswer(answer);
         return this;
     }
 
     public LoopMemoryBuilder withInterruptedRewind() {
-        memory.recordInterruptedRewind(true);
+        memory.rejoin().recordInterruptedRewind(true);
         return this;
     }
 

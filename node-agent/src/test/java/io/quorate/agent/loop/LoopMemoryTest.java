@@ -34,7 +34,7 @@ class LoopMemoryTest {
     @BeforeEach
     void fail_a_clone() {
         memory.operationStarted(StandbyActions.CLONING, false);
-        memory.cloned(ActionResult.failed("no free sender"), true);
+        memory.rejoin().cloned(ActionResult.failed("no free sender"), true);
         memory.operationFailed(FAILURE);
     }
 
@@ -92,8 +92,12 @@ class LoopMemoryTest {
         ServerObservation idle = Observations.server(ServerProcess.IN_RECOVERY)
                 .receiver(new ReceiverState(Optional.of(new NodeId("n1")), false, false))
                 .build();
-        memory.recordUpstreamAnswer(new UpstreamAnswer(
-                new Epoch(1), new WalPosition(new Timeline(1), new Lsn(1)), UpstreamAnswer.Verdict.FROM_ARCHIVE, ""));
+        memory.rejoin()
+                .recordUpstreamAnswer(new UpstreamAnswer(
+                        new Epoch(1),
+                        new WalPosition(new Timeline(1), new Lsn(1)),
+                        UpstreamAnswer.Verdict.FROM_ARCHIVE,
+                        ""));
         for (int second = 0; second < 12; second++) {
             memory.recordObservation(second % 2 == 0 ? idle : streaming, true);
             pass(Duration.ofSeconds(1));
@@ -110,7 +114,7 @@ class LoopMemoryTest {
 
     @Test
     void a_failed_rewind_is_tried_three_times_before_the_node_is_cloned() {
-        memory.recordInterruptedRewind(true);
+        memory.rejoin().recordInterruptedRewind(true);
         memory.rewound(ActionResult.failed("pg_rewind failed"));
         memory.rewound(ActionResult.failed("pg_rewind failed"));
         assertThat(memory.view().rewindTried()).isFalse();
@@ -155,7 +159,7 @@ class LoopMemoryTest {
     @Test
     void the_failure_of_an_automatic_clone_ends_when_the_standby_streams() {
         memory.operationStarted(StandbyActions.CLONING, false);
-        memory.cloned(ActionResult.failed("no free sender"), false);
+        memory.rejoin().cloned(ActionResult.failed("no free sender"), false);
         memory.operationFailed(FAILURE);
 
         streamFor(ReceiverState.STABLE_AFTER);
