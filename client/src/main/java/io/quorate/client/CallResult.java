@@ -3,6 +3,7 @@ package io.quorate.client;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.quorate.common.LegacyText;
+import io.quorate.common.RefusalCode;
 import java.security.GeneralSecurityException;
 import java.util.Optional;
 import javax.net.ssl.SSLException;
@@ -15,6 +16,9 @@ import javax.net.ssl.SSLException;
 record CallResult(Endpoint endpoint, Status status, Metadata trailers, boolean sent) {
     static final Metadata.Key<String> COORDINATOR =
             Metadata.Key.of("quorate-coordinator", Metadata.ASCII_STRING_MARSHALLER);
+
+    private static final Metadata.Key<String> REFUSAL =
+            Metadata.Key.of(RefusalCode.TRAILER, Metadata.ASCII_STRING_MARSHALLER);
 
     private static final Metadata.Key<String> CONTENT =
             Metadata.Key.of("content-type", Metadata.ASCII_STRING_MARSHALLER);
@@ -90,6 +94,12 @@ record CallResult(Endpoint endpoint, Status status, Metadata trailers, boolean s
     private Optional<String> unknownOutcomeReason() {
         // An agent that does not know the outcome uses the same status code, and gives the reason in the description.
         return LegacyText.unknownOutcomeReason(String.valueOf(status.getDescription()));
+    }
+
+    /** Returns the outcome of a refused call. Agents of earlier versions send no code. */
+    <T> Outcome<T> refusal() {
+        String id = trailers.get(REFUSAL);
+        return new Outcome.Refused<>(id == null ? LegacyText.refusalCode(reason()) : RefusalCode.of(id), reason());
     }
 
     /** Returns the reason for the failure as one line for the user, without the endpoint. */

@@ -139,7 +139,7 @@ final class CoordinatorSearch {
                 Optional.of(result.last()
                         .<Outcome<P>>map(Outcome.Done::new)
                         .orElseGet(() -> new Outcome.Unknown<>("the agent closed the call without a response")));
-            case REFUSED -> Optional.of(new Outcome.Refused<>(reason));
+            case REFUSED -> Optional.of(result.end().refusal());
             case INVALID -> Optional.of(new Outcome.Invalid<>(reason));
             case ELSEWHERE, UNREACHED -> hadBegun ? Optional.of(new Outcome.Unknown<>(reason)) : Optional.empty();
             case UNKNOWN -> Optional.of(new Outcome.Unknown<>(result.end().endpoint() + ": " + reason));

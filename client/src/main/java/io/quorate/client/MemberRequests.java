@@ -94,7 +94,7 @@ final class MemberRequests {
             case ANSWERED ->
                 message.<Outcome<P>>map(Outcome.Done::new)
                         .orElseGet(() -> new Outcome.Unknown<>("the agent closed the call without a response"));
-            case REFUSED, ELSEWHERE -> new Outcome.Refused<>(reason);
+            case REFUSED, ELSEWHERE -> end.refusal();
             case INVALID -> new Outcome.Invalid<>(reason);
             case UNREACHED -> new Outcome.Unreached<>(reason);
             case UNKNOWN -> new Outcome.Unknown<>(reason);

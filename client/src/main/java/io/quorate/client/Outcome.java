@@ -1,5 +1,6 @@
 package io.quorate.client;
 
+import io.quorate.common.RefusalCode;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -30,7 +31,7 @@ public sealed interface Outcome<T> {
 
             @Override
             public Outcome<U> refused(String reason) {
-                return new Refused<>(reason);
+                return new Refused<>(refusalCode().orElseThrow(), reason);
             }
 
             @Override
@@ -48,6 +49,11 @@ public sealed interface Outcome<T> {
                 return new Unknown<>(reason);
             }
         });
+    }
+
+    /** Returns the code of a refusal, or empty for any other outcome. */
+    default Optional<RefusalCode> refusalCode() {
+        return this instanceof Refused<T> refused ? Optional.of(refused.code()) : Optional.empty();
     }
 
     /** Returns the reason why there is no response, or empty if there is one. */
@@ -89,7 +95,11 @@ public sealed interface Outcome<T> {
     }
 
     /** The cluster refused the request, which had no effect. */
-    record Refused<T>(String reason) implements Outcome<T> {
+    record Refused<T>(RefusalCode code, String reason) implements Outcome<T> {
+        public Refused(String reason) {
+            this(RefusalCode.OTHER, reason);
+        }
+
         @Override
         public <R> R accept(Handler<T, R> handler) {
             return handler.refused(reason);

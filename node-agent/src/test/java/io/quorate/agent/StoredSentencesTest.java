@@ -49,13 +49,25 @@ class StoredSentencesTest {
 
     @Test
     void the_refusals_after_which_a_client_repeats_its_request_are_unchanged() {
-        assertThat(LegacyText.NEEDS_STOPPED_MEMBER.pattern())
-                .isEqualTo(" is still reachable| is a synchronous standby|the primary is suspected to have failed");
-        assertThat(List.of(LegacyText.switchoverPending(4), LegacyText.SUSPECTED, LegacyText.DURATION_NOT_RENEWED))
-                .map(refusal -> LegacyText.passingObstacleToPause(refusal).orElseThrow())
-                .containsExactly(
+        assertThat(LegacyText.switchoverPending(4)).isEqualTo("switchover 4 is pending");
+        assertThat(List.of(
+                        "n2 is still reachable: stop the node",
+                        "n2 is a synchronous standby: stop its agent",
+                        "the primary is suspected to have failed",
+                        "the primary is suspected of having failed, and an election is in progress",
                         "switchover 4 is pending",
-                        "the primary is suspected of having failed",
-                        "the primary has not renewed its lease with the new lease.duration yet");
+                        "the primary has not renewed its lease with the new lease.duration yet",
+                        "the retained data is on n2",
+                        "n2 is the last voting data node"))
+                .map(refusal -> LegacyText.refusalCode(refusal).id())
+                .containsExactly(
+                        "member_reachable",
+                        "member_synchronous",
+                        "primary_suspected",
+                        "primary_suspected",
+                        "switchover_pending",
+                        "lease_duration_pending",
+                        "retained_data_elsewhere",
+                        "other");
     }
 }

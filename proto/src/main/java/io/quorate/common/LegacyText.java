@@ -52,9 +52,8 @@ public final class LegacyText {
     /** Begins the stored reason for a vacancy after the addresses of all nodes have changed. */
     public static final String ADDRESSES_CHANGED_BY = "the addresses of the nodes were changed by ";
 
-    /** Matches the refusals of a membership change that end soon after the member has stopped. */
-    public static final Pattern NEEDS_STOPPED_MEMBER =
-            Pattern.compile(STILL_REACHABLE + "|" + IS_SYNCHRONOUS + "|" + SUSPECTED_IN_MEMBER_CHANGE);
+    /** Begins the refusal after which a released client asks the other nodes for the retained data. */
+    public static final String RETAINED_DATA_IS_ON = "the retained data is on ";
 
     // Released clients add a problem of their own unless a problem of the cluster starts with one of these.
     public static final String NO_PRIMARY = "no primary";
@@ -264,6 +263,14 @@ public final class LegacyText {
                 Prefix.of(EventCode.WAL_ARCHIVE_CHECKED, "archives what the primaries before it may not have archived"),
                 Prefix.of(EventCode.SERVER_REPAIRED, "put right what the nodes need|took back "));
 
+        static final List<Prefix<RefusalCode>> REFUSALS = List.of(
+                Prefix.of(RefusalCode.SWITCHOVER_PENDING, "switchover \\d+ is pending"),
+                Prefix.of(RefusalCode.PRIMARY_SUSPECTED, SUSPECTED + "|" + SUSPECTED_IN_MEMBER_CHANGE),
+                Prefix.of(RefusalCode.LEASE_DURATION_PENDING, Pattern.quote(DURATION_NOT_RENEWED)),
+                Prefix.of(RefusalCode.MEMBER_REACHABLE, "\\S+" + STILL_REACHABLE),
+                Prefix.of(RefusalCode.MEMBER_SYNCHRONOUS, "\\S+" + IS_SYNCHRONOUS),
+                Prefix.of(RefusalCode.RETAINED_DATA_ELSEWHERE, ".*" + RETAINED_DATA_IS_ON));
+
         private Released() {}
     }
 
@@ -350,12 +357,9 @@ public final class LegacyText {
         return "switchover " + id + " is pending";
     }
 
-    /** Returns the obstacle, without any advice, if a pause was refused for a reason that ends by itself. */
-    public static Optional<String> passingObstacleToPause(String refusal) {
-        Matcher obstacle = Pattern.compile(
-                        "switchover \\d+ is pending|" + SUSPECTED + "|" + Pattern.quote(DURATION_NOT_RENEWED))
-                .matcher(refusal);
-        return obstacle.lookingAt() ? Optional.of(obstacle.group()) : Optional.empty();
+    /** Derives the code of a refusal by an agent of an earlier version. */
+    public static RefusalCode refusalCode(String text) {
+        return Prefix.find(Released.REFUSALS, text, RefusalCode.OTHER);
     }
 
     /** Returns the event that a new primary logs. Its timestamp is the only record of when the epoch began. */

@@ -12,13 +12,14 @@ import io.quorate.client.invocation.Timeouts;
 import io.quorate.client.model.DataNodes;
 import io.quorate.client.output.ProgressLine;
 import io.quorate.client.output.RetainedText;
-import io.quorate.common.RetainedDataAdvice;
+import io.quorate.common.RefusalCode;
 import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.RetainedData;
 import io.quorate.proto.v1.UpgradeProgress;
 import io.quorate.proto.v1.UpgradeServerRequest;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -78,7 +79,7 @@ final class RestoreUndo {
                     "the agent of " + status.getPrimary() + " does not support --undo (it responded: "
                             + invalid.reason() + "). Install the current version of Quorate on that node");
         }
-        if (answer.obstacle().filter(RetainedDataAdvice::isIn).isPresent()) {
+        if (answer.refusalCode().equals(Optional.of(RefusalCode.RETAINED_DATA_ELSEWHERE))) {
             // Advise the switchover only if no standby knows that it would be in vain.
             return client
                     .checkUpgrade(
@@ -89,7 +90,7 @@ final class RestoreUndo {
                     .values()
                     .stream()
                     .filter(other -> other instanceof Outcome.Refused<UpgradeProgress> refused
-                            && !RetainedDataAdvice.isIn(refused.reason()))
+                            && refused.code() != RefusalCode.RETAINED_DATA_ELSEWHERE)
                     .findFirst()
                     .orElse(answer);
         }

@@ -6,16 +6,21 @@ import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.ProgressWait;
 import io.quorate.client.invocation.Timeouts;
 import io.quorate.client.model.Reports;
-import io.quorate.common.LegacyText;
+import io.quorate.common.RefusalCode;
 import io.quorate.proto.v1.ClusterStatus;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 
 /** Repeats a request that needs a stopped member until the cluster has noticed the stop. A refusal changes nothing. */
 final class StoppedMemberWait {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
+
+    /** The refusals that end soon after the member has stopped. */
+    private static final Set<RefusalCode> END_AFTER_STOP =
+            Set.of(RefusalCode.MEMBER_REACHABLE, RefusalCode.MEMBER_SYNCHRONOUS, RefusalCode.PRIMARY_SUSPECTED);
 
     private StoppedMemberWait() {}
 
@@ -32,9 +37,7 @@ final class StoppedMemberWait {
         return wait.until(
                 () -> request.apply(wait.hasWaited() ? requestTimeout : invocation.timeout(requestTimeout)),
                 outcome -> outcome instanceof Outcome.Refused<T> refused
-                                && LegacyText.NEEDS_STOPPED_MEMBER
-                                        .matcher(refused.reason())
-                                        .find()
+                                && END_AFTER_STOP.contains(refused.code())
                                 && !isRunning(client, node, since.elapsed())
                         ? Optional.of("the cluster still relies on " + node + ", which has stopped reporting")
                         : Optional.empty());

@@ -5,7 +5,6 @@ import io.quorate.client.Outcome;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.Requester;
-import io.quorate.common.LegacyText;
 import io.quorate.proto.v1.PauseState;
 import java.time.Duration;
 import java.util.Optional;
@@ -51,9 +50,18 @@ public final class PauseCommand implements Callable<Integer> {
                 .until(
                         () -> request.apply(invocation.timeoutOfEach(REQUEST_TIMEOUT)),
                         outcome -> outcome instanceof Outcome.Refused<PauseState> refused
-                                ? LegacyText.passingObstacleToPause(refused.reason())
+                                ? temporaryObstacle(refused)
                                 : Optional.empty(),
                         obstacle -> invocation.progress("clusterctl: waiting, because " + obstacle));
+    }
+
+    private static Optional<String> temporaryObstacle(Outcome.Refused<PauseState> refused) {
+        return switch (refused.code()) {
+            case SWITCHOVER_PENDING, LEASE_DURATION_PENDING -> Optional.of(refused.reason());
+            // The agent's message advises the user to try again, which this command does by itself.
+            case PRIMARY_SUSPECTED -> Optional.of("the primary is suspected of having failed");
+            default -> Optional.empty();
+        };
     }
 
     private ExitCode printResult(PauseState pause) {

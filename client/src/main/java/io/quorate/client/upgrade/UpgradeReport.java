@@ -1,7 +1,7 @@
 package io.quorate.client.upgrade;
 
 import io.quorate.client.Outcome;
-import io.quorate.common.RetainedDataAdvice;
+import io.quorate.common.RefusalCode;
 import io.quorate.proto.v1.RetainedData;
 import io.quorate.proto.v1.UpgradeProgress;
 import java.util.ArrayList;
@@ -33,8 +33,12 @@ public record UpgradeReport(
         List<String> unchecked = new ArrayList<>();
         List<RetainedData> retained = new ArrayList<>();
         Map<String, List<String>> nodesByWarning = new LinkedHashMap<>();
+        // A switchover disconnects the clients, and is advised only if nothing else prevents the rollback.
+        boolean hasOtherObstacle = answers.values().stream()
+                .anyMatch(answer -> answer.obstacle().isPresent() && !advisesSwitchover(answer));
         answers.forEach((node, answer) -> {
             answer.obstacle()
+                    .filter(reason -> !hasOtherObstacle || !advisesSwitchover(answer))
                     .ifPresent(reason -> obstacles.add(reason.startsWith(node + ": ") ? reason : node + ": " + reason));
             if (answer instanceof Outcome.Done<UpgradeProgress> done) {
                 UpgradeProgress last = done.value();
@@ -50,14 +54,14 @@ public record UpgradeReport(
                 }
             }
         });
-        if (obstacles.size() > 1) {
-            // A switchover disconnects the clients, and is advised only if nothing else prevents the rollback.
-            obstacles.removeIf(RetainedDataAdvice::isIn);
-        }
         List<String> warnings = new ArrayList<>();
         nodesByWarning.forEach((text, nodes) -> warnings.add(String.join(", ", nodes) + ": " + text));
         return new UpgradeReport(
                 obstacles, warnings, unchecked, retained.stream().findFirst());
+    }
+
+    private static boolean advisesSwitchover(Outcome<UpgradeProgress> answer) {
+        return answer.refusalCode().equals(Optional.of(RefusalCode.RETAINED_DATA_ELSEWHERE));
     }
 
     public static UpgradeReport refused(String obstacle) {

@@ -4,6 +4,7 @@ import static io.quorate.client.FakeClusterService.failing;
 import static io.quorate.client.FakeClusterService.with;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.quorate.client.FakeAgent;
 import io.quorate.client.FakeClusterService;
@@ -19,6 +20,8 @@ import io.quorate.proto.v1.PauseState;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests how pause, stop and start wait, and what they send to agents of earlier versions. */
 class StopCommandsTest {
@@ -38,6 +41,25 @@ class StopCommandsTest {
     @AfterEach
     void close() {
         n1.close();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "switchover_pending, reworded, OK",
+        "primary_suspected, reworded, OK",
+        "lease_duration_pending, reworded, OK",
+        "other, switchover 3 is pending, REFUSED",
+        "of_a_later_version, switchover 3 is pending, REFUSED"
+    })
+    void the_code_of_a_refusal_decides_whether_pause_waits(String code, String message, ExitCode expected) {
+        Metadata trailers = new Metadata();
+        trailers.put(Metadata.Key.of("quorate-refusal", Metadata.ASCII_STRING_MARSHALLER), code);
+        service.pause(observer -> {
+            service.pause(with(PauseReply.newBuilder().setPause(PAUSED).build()));
+            observer.onError(Status.FAILED_PRECONDITION.withDescription(message).asRuntimeException(trailers));
+        });
+
+        assertThat(run("pause").status()).isEqualTo(expected.number());
     }
 
     @Test

@@ -71,9 +71,10 @@ final class DetachCalls {
      * support the command.
      */
     private ClusterState dryRun(ReleaseCluster command) {
-        Transition transition = ClusterStateMachine.apply(views.now().state(), command);
+        ClusterState state = views.now().state();
+        Transition transition = ClusterStateMachine.apply(state, command);
         transition.rejection().ifPresent(rejection -> {
-            throw Refusals.refused(rejection);
+            throw Refusals.refused(rejection, command, state);
         });
         return transition.state();
     }

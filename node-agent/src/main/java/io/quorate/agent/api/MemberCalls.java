@@ -15,6 +15,7 @@ import io.quorate.agent.rpc.RequestChecks;
 import io.quorate.agent.settings.NodeSettings;
 import io.quorate.agent.transport.CallerGate;
 import io.quorate.common.OperationKind;
+import io.quorate.common.RefusalCode;
 import io.quorate.consensus.codec.CodecException;
 import io.quorate.consensus.codec.MemberCodec;
 import io.quorate.consensus.command.ClusterCommand;
@@ -262,7 +263,7 @@ final class MemberCalls {
         return confirmed().thenApply(state -> {
             Transition transition = ClusterStateMachine.apply(state, command);
             transition.rejection().ifPresent(rejection -> {
-                throw Refusals.refused(rejection);
+                throw Refusals.refused(rejection, command, state);
             });
             return reply.apply(transition.state());
         });
@@ -298,7 +299,9 @@ final class MemberCalls {
 
     private void requireMayLeave(NodeId node, Optional<Member> successor) {
         Refusals.require(OperationConflicts.refusals(views.now(), OperationKind.MEMBER_CHANGE, node));
-        Refusals.require(new MemberRemoval(views.now(), identity.node(), node, successor).refusals());
+        MemberRemoval removal = new MemberRemoval(views.now(), identity.node(), node, successor);
+        Refusals.require(
+                removal.replacesReachableNode() ? RefusalCode.MEMBER_REACHABLE : RefusalCode.OTHER, removal.refusals());
     }
 
     /** Checks that every server could serve one more standby, which would otherwise take the slot of a synchronous one. */

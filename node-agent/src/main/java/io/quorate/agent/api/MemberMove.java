@@ -9,6 +9,7 @@ import io.quorate.agent.rpc.Refusals;
 import io.quorate.agent.rpc.RequestChecks;
 import io.quorate.common.LegacyText;
 import io.quorate.common.OperationKind;
+import io.quorate.common.RefusalCode;
 import io.quorate.consensus.codec.MemberCodec;
 import io.quorate.consensus.command.ClusterCommand.AddMember;
 import io.quorate.consensus.model.ClusterState;
@@ -54,6 +55,7 @@ record MemberMove(NodeId self, ClusterView view, OperatorCommands commands, Move
         }
         if (node.equals(self) || view.isReachable(node)) {
             throw Refusals.refused(
+                    RefusalCode.MEMBER_REACHABLE,
                     node + LegacyText.STILL_REACHABLE + ": stop the node with 'systemctl stop quorate-agent' first");
         }
         Refusals.require(OperationConflicts.refusals(view, OperationKind.MEMBER_MOVE, node));

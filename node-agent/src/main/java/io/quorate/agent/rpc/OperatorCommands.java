@@ -110,8 +110,8 @@ public final class OperatorCommands {
         requireFormat(command.formatVersion());
         return log.propose(command, DEADLINE)
                 .whenComplete((outcome, unused) -> recordEvent(command, outcome))
-                .thenApply(outcome ->
-                        outcome.<Supplier<T>>accept(new OutcomeToReply<>(reply)).get());
+                .thenApply(outcome -> outcome.<Supplier<T>>accept(new OutcomeToReply<>(command, reply))
+                        .get());
     }
 
     private void recordEvent(ClusterCommand command, ProposalOutcome outcome) {
@@ -190,9 +190,11 @@ public final class OperatorCommands {
     }
 
     private final class OutcomeToReply<T> implements ProposalOutcome.Handler<Supplier<T>> {
+        private final ClusterCommand command;
         private final Function<ClusterState, T> reply;
 
-        OutcomeToReply(Function<ClusterState, T> reply) {
+        OutcomeToReply(ClusterCommand command, Function<ClusterState, T> reply) {
+            this.command = command;
             this.reply = reply;
         }
 
@@ -203,7 +205,7 @@ public final class OperatorCommands {
 
         @Override
         public Supplier<T> rejected(ProposalOutcome.Rejected outcome) {
-            throw Refusals.refused(outcome.rejection());
+            throw Refusals.refused(outcome.rejection(), command, log.applied().state());
         }
 
         @Override

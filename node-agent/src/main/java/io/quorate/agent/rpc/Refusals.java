@@ -4,6 +4,8 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.common.LegacyText;
+import io.quorate.common.RefusalCode;
+import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Member;
@@ -25,6 +27,9 @@ public final class Refusals {
     public static final Metadata.Key<String> COORDINATOR =
             Metadata.Key.of("quorate-coordinator", Metadata.ASCII_STRING_MARSHALLER);
 
+    private static final Metadata.Key<String> CODE =
+            Metadata.Key.of(RefusalCode.TRAILER, Metadata.ASCII_STRING_MARSHALLER);
+
     private Refusals() {}
 
     public static StatusRuntimeException invalid(String what) {
@@ -32,7 +37,13 @@ public final class Refusals {
     }
 
     public static StatusRuntimeException refused(String why) {
-        return Status.FAILED_PRECONDITION.withDescription(why).asRuntimeException();
+        return refused(RefusalCode.OTHER, why);
+    }
+
+    public static StatusRuntimeException refused(RefusalCode code, String why) {
+        Metadata trailers = new Metadata();
+        trailers.put(CODE, code.id());
+        return Status.FAILED_PRECONDITION.withDescription(why).asRuntimeException(trailers);
     }
 
     /**
@@ -41,13 +52,30 @@ public final class Refusals {
      * @throws StatusRuntimeException with all the reasons
      */
     public static void require(List<String> refusals) {
+        require(RefusalCode.OTHER, refusals);
+    }
+
+    public static void require(RefusalCode code, List<String> refusals) {
         if (!refusals.isEmpty()) {
-            throw refused(String.join("; ", refusals));
+            throw refused(code, String.join("; ", refusals));
         }
     }
 
-    public static StatusRuntimeException refused(Rejection rejection) {
-        return refused(rejection.detail().isEmpty() ? rejection.code().name() : rejection.detail());
+    /** Returns the error for a command that the state machine rejected. Some rejection codes have a meaning for each command. */
+    public static StatusRuntimeException refused(Rejection rejection, ClusterCommand command, ClusterState state) {
+        boolean changesMembers =
+                command instanceof ClusterCommand.AddMember || command instanceof ClusterCommand.RemoveMember;
+        RefusalCode code = switch (rejection.code()) {
+            case SWITCHOVER_PENDING -> RefusalCode.SWITCHOVER_PENDING;
+            case LEASE_IS_DOUBTED -> RefusalCode.PRIMARY_SUSPECTED;
+            case POLICY_CHANGED ->
+                command instanceof ClusterCommand.PauseCluster ? RefusalCode.LEASE_DURATION_PENDING : RefusalCode.OTHER;
+            // A standby cluster has no synchronous standbys. It refuses to lose its last data node.
+            case QUORUM_NOT_SAFE ->
+                changesMembers && !state.isFollowing() ? RefusalCode.MEMBER_SYNCHRONOUS : RefusalCode.OTHER;
+            default -> RefusalCode.OTHER;
+        };
+        return refused(code, rejection.detail().isEmpty() ? rejection.code().name() : rejection.detail());
     }
 
     /** Returns the error for a command that was submitted but whose outcome is unknown. */

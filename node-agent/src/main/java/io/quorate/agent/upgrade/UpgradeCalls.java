@@ -20,8 +20,9 @@ import io.quorate.agent.rpc.UpgradeStream;
 import io.quorate.agent.transport.CallerGate;
 import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.model.Replacement;
+import io.quorate.common.LegacyText;
 import io.quorate.common.OperationKind;
-import io.quorate.common.RetainedDataAdvice;
+import io.quorate.common.RefusalCode;
 import io.quorate.consensus.model.DatabaseReplacement;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
@@ -252,7 +253,9 @@ public final class UpgradeCalls {
         }
         if (!replacement.holder().equals(self) && view.primary().equals(Optional.of(self))) {
             throw Refusals.refused(
-                    RetainedDataAdvice.switchOverTo(replacement.holder().toString()));
+                    RefusalCode.RETAINED_DATA_ELSEWHERE,
+                    LegacyText.RETAINED_DATA_IS_ON + replacement.holder() + ": run 'clusterctl switchover --to "
+                            + replacement.holder() + "' first");
         }
         return new Replacement.Rollback(replacement.before(), request.getUndoRestore(), request.getShowsWarnings());
     }

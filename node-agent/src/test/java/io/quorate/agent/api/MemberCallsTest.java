@@ -7,6 +7,7 @@ import static io.quorate.agent.decision.operator.TestCluster.healthy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.agent.config.PolicyAssignments;
@@ -33,10 +34,13 @@ import io.quorate.proto.v1.MemberKind;
 import io.quorate.proto.v1.MoveMemberRequest;
 import io.quorate.proto.v1.RemoveMemberRequest;
 import java.util.Map;
+import java.util.Objects;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class MemberCallsTest {
     private static final AddMemberRequest D = AddMemberRequest.newBuilder()
@@ -67,6 +71,22 @@ final class MemberCallsTest {
         StatusRuntimeException refused = catchThrowableOfType(StatusRuntimeException.class, call);
         assertThat(refused.getStatus().getCode()).isEqualTo(code);
         return String.valueOf(refused.getStatus().getDescription());
+    }
+
+    private static String refusalCode(ThrowingCallable call) {
+        Metadata trailers =
+                catchThrowableOfType(StatusRuntimeException.class, call).getTrailers();
+        return String.valueOf(Objects.requireNonNull(trailers)
+                .get(Metadata.Key.of("quorate-refusal", Metadata.ASCII_STRING_MARSHALLER)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"node-a, other", "node-b, member_synchronous"})
+    void a_removal_that_the_state_machine_rejects_has_a_code(String node, String code) {
+        RemoveMemberRequest removal =
+                RemoveMemberRequest.newBuilder().setNode(node).setDryRun(true).build();
+
+        assertThat(refusalCode(() -> agent.call().removeMember(removal))).isEqualTo(code);
     }
 
     @Test
@@ -124,6 +144,9 @@ final class MemberCallsTest {
 
         assertThat(refusal(Status.Code.FAILED_PRECONDITION, () -> agent.call().addMember(alive)))
                 .contains("node-b is still reachable");
+        assertThat(refusalCode(() ->
+                        agent.call().addMember(alive.toBuilder().setDryRun(true).build())))
+                .isEqualTo("member_reachable");
         agent.setCluster(healthy()
                 .member("node-x", io.quorate.consensus.model.MemberKind.DATA, 50)
                 .member("node-y", io.quorate.consensus.model.MemberKind.DATA, 50));
@@ -286,6 +309,7 @@ final class MemberCallsTest {
                 .build());
         assertThat(refusal(Status.Code.FAILED_PRECONDITION, () -> agent.call().moveMember(move)))
                 .contains("node-b is still reachable: stop the node");
+        assertThat(refusalCode(() -> agent.call().moveMember(move))).isEqualTo("member_reachable");
         assertThat(refusal(
                         Status.Code.FAILED_PRECONDITION,
                         () -> agent.call()

@@ -23,8 +23,7 @@ public record MemberRemoval(ClusterView view, NodeId self, NodeId node, Optional
                     Condition.single(
                             "a node that is replaced under its own name is not reachable",
                             removal -> when(
-                                    removal.successor.map(Member::id).equals(Optional.of(removal.node))
-                                            && removal.view.isReachable(removal.node),
+                                    removal.replacesReachableNode(),
                                     removal.node + LegacyText.STILL_REACHABLE
                                             + ": only a node that has lost its data needs to be replaced; to replace it anyway, stop its agent first")))
             .and(Condition.single(
@@ -44,6 +43,11 @@ public record MemberRemoval(ClusterView view, NodeId self, NodeId node, Optional
     /** Returns the reasons for rejecting the removal, as messages for the operator. */
     public List<String> refusals() {
         return MEMBER.refusals(this);
+    }
+
+    /** Returns true if the node is to be replaced under its own name although it still reports its status. */
+    public boolean replacesReachableNode() {
+        return successor.map(Member::id).equals(Optional.of(node)) && view.isReachable(node);
     }
 
     /** Checks that commits remain possible. The Raft log refuses the removal of the lease holder with a better hint. */
