@@ -7,18 +7,13 @@ import java.net.UnknownHostException;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/**
- * Observes the completion of a gRPC call. The callback receives an empty string on success, and otherwise the status
- * code, followed by the reason if an operator has to act.
- */
+/** Observes the replies and the completion of a gRPC call. */
 final class CallCompletionObserver<T> implements StreamObserver<T> {
-    /** Precedes a reason that persists until an operator fixes it. */
-    static final String REASON_SEPARATOR = ": ";
 
     private final Consumer<T> onReply;
-    private final Consumer<String> onCompletion;
+    private final Consumer<CallCompletion> onCompletion;
 
-    CallCompletionObserver(Consumer<T> onReply, Consumer<String> onCompletion) {
+    CallCompletionObserver(Consumer<T> onReply, Consumer<CallCompletion> onCompletion) {
         this.onReply = onReply;
         this.onCompletion = onCompletion;
     }
@@ -31,9 +26,7 @@ final class CallCompletionObserver<T> implements StreamObserver<T> {
     @Override
     public void onError(Throwable failure) {
         Status status = Status.fromThrowable(failure);
-        String code = status.getCode().name();
-        onCompletion.accept(
-                reason(status).map(reason -> code + REASON_SEPARATOR + reason).orElse(code));
+        onCompletion.accept(new CallCompletion(status.getCode(), reason(status)));
     }
 
     private static Optional<String> reason(Status status) {
@@ -47,6 +40,6 @@ final class CallCompletionObserver<T> implements StreamObserver<T> {
 
     @Override
     public void onCompleted() {
-        onCompletion.accept("");
+        onCompletion.accept(CallCompletion.OK);
     }
 }

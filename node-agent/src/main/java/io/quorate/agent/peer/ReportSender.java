@@ -31,7 +31,7 @@ final class ReportSender {
     private final Executor thread;
     private final Supplier<Optional<ReportRequest>> newReport;
     private final Consumer<ReportReply> onReply;
-    private final Consumer<String> onOutcome;
+    private final Consumer<CallCompletion> onOutcome;
     private @Nullable ReportStream stream;
     private boolean supportsStreams = true;
 
@@ -46,14 +46,14 @@ final class ReportSender {
      *
      * @param thread runs tasks on the reporter's thread
      * @param newReport creates a report of the current status, or returns empty if there is none
-     * @param onOutcome receives the outcome of each delivery, in the format of {@link CallCompletionObserver}
+     * @param onOutcome receives the outcome of each delivery
      */
     ReportSender(
             Supplier<Optional<ManagedChannel>> channel,
             Executor thread,
             Supplier<Optional<ReportRequest>> newReport,
             Consumer<ReportReply> onReply,
-            Consumer<String> onOutcome) {
+            Consumer<CallCompletion> onOutcome) {
         this.channel = channel;
         this.thread = thread;
         this.newReport = newReport;
@@ -84,11 +84,11 @@ final class ReportSender {
         PeerServiceGrpc.newStub(open)
                 .withExecutor(thread)
                 .withDeadlineAfter(RESPONSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                .report(request, new CallCompletionObserver<>(onReply, failure -> {
+                .report(request, new CallCompletionObserver<>(onReply, end -> {
                     // The agent may be restarting with a newer version.
-                    supportsStreams |= !failure.isEmpty();
-                    isSlow = failure.equals(Status.Code.DEADLINE_EXCEEDED.name());
-                    onOutcome.accept(failure);
+                    supportsStreams |= !end.isOk();
+                    isSlow = end.code() == Status.Code.DEADLINE_EXCEEDED;
+                    onOutcome.accept(end);
                     sendIfDue();
                 }));
     }
@@ -135,7 +135,7 @@ final class ReportSender {
         private void onResponse(ReportReply reply) {
             if (isAccepted) {
                 onReply.accept(reply);
-                onOutcome.accept("");
+                onOutcome.accept(CallCompletion.OK);
             } else {
                 isAccepted = true;
                 isReportDue = true;
@@ -145,17 +145,17 @@ final class ReportSender {
             }
         }
 
-        private void onEnd(String failure) {
+        private void onEnd(CallCompletion end) {
             stream = null;
             isSlow = isCancelled;
-            if (failure.equals(Status.Code.UNIMPLEMENTED.name())) {
+            if (end.code() == Status.Code.UNIMPLEMENTED) {
                 supportsStreams = false;
                 isReportDue = true;
-            } else if (failure.isEmpty()) {
+            } else if (end.isOk()) {
                 // The other agent expects a new stream, and may have discarded the last report.
                 isReportDue = true;
             } else {
-                onOutcome.accept(isCancelled ? Status.Code.DEADLINE_EXCEEDED.name() : failure);
+                onOutcome.accept(isCancelled ? CallCompletion.TIMED_OUT : end);
             }
             sendIfDue();
         }

@@ -34,7 +34,7 @@ public final class StatusReporter implements AutoCloseable {
     private final Map<NodeId, String> problems = new ConcurrentSkipListMap<>();
     private final AtomicBoolean isReportRequested = new AtomicBoolean();
     private final Map<NodeId, ReportSender> senders = new HashMap<>();
-    private final Map<NodeId, String> lastFailures = new HashMap<>();
+    private final Map<NodeId, CallCompletion> lastOutcomes = new HashMap<>();
     private long sequence;
 
     /**
@@ -89,18 +89,6 @@ public final class StatusReporter implements AutoCloseable {
         return List.copyOf(problems.values());
     }
 
-    private void updateProblem(NodeId node, String failure) {
-        int reason = failure.indexOf(CallCompletionObserver.REASON_SEPARATOR);
-        if (reason < 0) {
-            problems.remove(node);
-        } else {
-            problems.put(
-                    node,
-                    "the agent cannot communicate with the agent of " + node + ": "
-                            + failure.substring(reason + CallCompletionObserver.REASON_SEPARATOR.length()));
-        }
-    }
-
     /** Creates a report of the current status, and stores that status on the local board. */
     private Optional<ReportRequest> newReport() {
         Optional<NodeStatus> current = ownStatus.get().map(status -> status.withSequence(++sequence));
@@ -115,7 +103,7 @@ public final class StatusReporter implements AutoCloseable {
     private void send(ReportRequest request) {
         Set<NodeId> others = channels.statusReceivers();
         senders.keySet().retainAll(others);
-        lastFailures.keySet().retainAll(others);
+        lastOutcomes.keySet().retainAll(others);
         problems.keySet().retainAll(others);
         others.forEach(node -> senders.computeIfAbsent(node, this::newSender).offer(request));
     }
@@ -126,28 +114,32 @@ public final class StatusReporter implements AutoCloseable {
                 this::run,
                 this::newReport,
                 group::observeReply,
-                failure -> onOutcome(node, failure));
+                outcome -> onOutcome(node, outcome));
     }
 
     private void run(Runnable action) {
         boolean unused = task.execute(action);
     }
 
-    private void onOutcome(NodeId node, String failure) {
-        String lastFailure = lastFailures.getOrDefault(node, "");
-        if (failure.equals(lastFailure)) {
+    private void onOutcome(NodeId node, CallCompletion outcome) {
+        CallCompletion last = lastOutcomes.getOrDefault(node, CallCompletion.OK);
+        if (outcome.equals(last)) {
             return;
         }
         // The cluster status already shows that a node is down. Warn only about causes that nothing else reports, such
         // as a wrong host name or a DNS failure.
-        boolean needsOperator = (failure + lastFailure).contains(CallCompletionObserver.REASON_SEPARATOR);
+        boolean needsOperator = outcome.problem().isPresent() || last.problem().isPresent();
         LOG.atLevel(needsOperator ? Level.WARN : Level.DEBUG)
                 .addKeyValue("node", node)
                 .log(
-                        failure.isEmpty()
+                        outcome.isOk()
                                 ? "status reports to this node are delivered again"
-                                : "could not deliver a status report: " + failure);
-        lastFailures.put(node, failure);
-        updateProblem(node, failure);
+                                : "could not deliver a status report: " + outcome.describe());
+        lastOutcomes.put(node, outcome);
+        outcome.problem()
+                .ifPresentOrElse(
+                        reason -> problems.put(
+                                node, "the agent cannot communicate with the agent of " + node + ": " + reason),
+                        () -> problems.remove(node));
     }
 }

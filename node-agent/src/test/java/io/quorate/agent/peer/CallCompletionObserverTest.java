@@ -10,7 +10,8 @@ import org.junit.jupiter.api.Test;
 
 class CallCompletionObserverTest {
     private final List<String> ends = new ArrayList<>();
-    private final CallCompletionObserver<String> call = new CallCompletionObserver<>(answer -> {}, ends::add);
+    private final CallCompletionObserver<String> call =
+            new CallCompletionObserver<>(answer -> {}, end -> ends.add(end.describe()));
 
     @Test
     void reports_success_the_status_code_and_an_unresolvable_host_name() {
@@ -19,6 +20,6 @@ class CallCompletionObserverTest {
         call.onError(
                 Status.UNAVAILABLE.withCause(new UnknownHostException("n2")).asRuntimeException());
 
-        assertThat(ends).containsExactly("", "DEADLINE_EXCEEDED", "UNAVAILABLE: could not resolve its host name");
+        assertThat(ends).containsExactly("OK", "DEADLINE_EXCEEDED", "UNAVAILABLE: could not resolve its host name");
     }
 }

@@ -38,7 +38,11 @@ final class ReportStreamTest {
             agents.start(new NodeId("node-a"), new ScriptedLog()).channels();
     private final ApiServer server = agents.serve(B, List.of(new Peer()));
     private final ReportSender sender = new ReportSender(
-            () -> channels.channel(B), callbacks::add, () -> Optional.of(newReport()), reply -> {}, outcomes::add);
+            () -> channels.channel(B),
+            callbacks::add,
+            () -> Optional.of(newReport()),
+            reply -> {},
+            end -> outcomes.add(end.isOk() ? "" : end.describe()));
     private volatile boolean isOldVersion;
     private volatile boolean isRejecting;
     private volatile boolean isSilent;
