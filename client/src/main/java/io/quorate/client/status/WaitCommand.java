@@ -47,11 +47,11 @@ public final class WaitCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
     private static final List<String> NO_RESPONSE = List.of("no agent is responding");
-    private static final String NO_NEW_REPORT = " has not reported since the wait began";
+
     private static final Set<Kind> NEED_PRIMARY = Set.of(Kind.HEALTHY, Kind.PRIMARY, Kind.EPOCH);
 
     private final Invocation invocation;
-    private Observation latest = new Observation(Optional.empty(), NO_RESPONSE);
+    private Observation latest = new Observation(Optional.empty(), NO_RESPONSE, false);
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -81,7 +81,7 @@ public final class WaitCommand implements Callable<Integer> {
         Observation seen = invocation
                 .fixedWait(waiting.left())
                 .until(() -> poll(client, waiting), now -> ProgressWait.anyOf(now.missing()), reason -> {
-                    if (!reason.endsWith(NO_NEW_REPORT)) {
+                    if (!latest.lacksOnlyReports()) {
                         invocation.progress(WaitText.progress(waiting.elapsed().toMillis(), List.of(reason)));
                     }
                 });
@@ -93,8 +93,9 @@ public final class WaitCommand implements Callable<Integer> {
      * The result of one poll.
      *
      * @param status the cluster status; empty if no agent responded
+     * @param lacksOnlyReports whether the state is reached as soon as the nodes confirm it with new reports
      */
-    private record Observation(Optional<ClusterStatus> status, List<String> missing) {
+    private record Observation(Optional<ClusterStatus> status, List<String> missing, boolean lacksOnlyReports) {
         boolean isConfirmed() {
             return status.filter(seen -> seen.getSource() == StatusSource.STATUS_SOURCE_QUORUM)
                     .isPresent();
@@ -112,25 +113,26 @@ public final class WaitCommand implements Callable<Integer> {
         long waitedMs = waiting.elapsed().toMillis();
         Outcome<ClusterStatus> outcome = client.status(waiting.requestTimeout(QUERY_TIMEOUT));
         if (outcome instanceof Outcome.Unreached<ClusterStatus> unreached) {
-            return new Observation(Optional.empty(), List.of(unreached.reason()));
+            return new Observation(Optional.empty(), List.of(unreached.reason()), false);
         }
         if (!(outcome instanceof Outcome.Done<ClusterStatus> done)) {
-            return new Observation(Optional.empty(), NO_RESPONSE);
+            return new Observation(Optional.empty(), NO_RESPONSE, false);
         }
         awaited.validationError(done.value()).ifPresent(this::rejectState);
         ClusterStatus status = done.value();
         List<String> missing = UnmetConditions.of(status, awaited);
         // A node that failed or was restarted just before this command still looks healthy in its last report.
-        if (missing.isEmpty() && NEED_PRIMARY.contains(awaited.kind())) {
+        boolean needsReports = missing.isEmpty() && NEED_PRIMARY.contains(awaited.kind());
+        if (needsReports) {
             missing = status.getMembersList().stream()
                     .filter(member -> (awaited.kind() == Kind.HEALTHY && member.getReachable())
                             || member.getMember().getName().equals(status.getPrimary()))
                     .map(member -> member.getMember().getName())
                     .filter(node -> !Reports.hasReportedWithin(status, node, waitedMs))
-                    .map(node -> node + NO_NEW_REPORT)
+                    .map(node -> node + " has not reported since the wait began")
                     .toList();
         }
-        return new Observation(Optional.of(status), missing);
+        return new Observation(Optional.of(status), missing, needsReports);
     }
 
     private void rejectState(String error) {

@@ -9,8 +9,9 @@ import java.util.Optional;
  *
  * @param primary the node that accepts writes; empty unless the state is {@link Writes#YES}
  * @param reason why writes are unavailable or their availability is unknown; empty if the state is {@link Writes#YES}
+ * @param isStandbyCluster whether writes are unavailable by design
  */
-public record WriteAvailability(Writes writes, String primary, String reason) {
+public record WriteAvailability(Writes writes, String primary, String reason, boolean isStandbyCluster) {
     /** The web page's JSON contains these names in lower case. */
     public enum Writes {
         YES,
@@ -43,16 +44,19 @@ public record WriteAvailability(Writes writes, String primary, String reason) {
         }
         Optional<String> obstacle = WritablePrimary.obstacle(status, primaryHealth);
         if (obstacle.isPresent()) {
-            return new WriteAvailability(Writes.NO, "", obstacle.get());
+            boolean isStandbyCluster = SourceStatus.isFollowing(status)
+                    && !status.hasLease()
+                    && !status.getPause().getStopped();
+            return new WriteAvailability(Writes.NO, "", obstacle.get(), isStandbyCluster);
         }
         return WritablePrimary.uncertainty(status, primaryHealth)
                 .map(WriteAvailability::unknown)
-                .orElseGet(() -> new WriteAvailability(Writes.YES, holder, ""));
+                .orElseGet(() -> new WriteAvailability(Writes.YES, holder, "", false));
     }
 
     /** Returns the summary for a status that does not show whether clients can write. */
     public static WriteAvailability unknown(String reason) {
-        return new WriteAvailability(Writes.NOT_KNOWN, "", reason);
+        return new WriteAvailability(Writes.NOT_KNOWN, "", reason, false);
     }
 
     /** Returns the state in a few words, without the reason. */
@@ -62,10 +66,5 @@ public record WriteAvailability(Writes writes, String primary, String reason) {
             case NOT_KNOWN -> "Write availability is unknown";
             case NO -> isStandbyCluster() ? "Read-only" : "Writes are unavailable";
         };
-    }
-
-    /** Returns true if writes are unavailable by design. */
-    public boolean isStandbyCluster() {
-        return reason.equals(SourceStatus.NO_PRIMARY);
     }
 }
