@@ -6,7 +6,7 @@ public final class PauseHints {
 
     /** Returns the hint for a lease holder whose agent is running, but whose server is not primary. */
     public static Hint serverDown(String holder) {
-        return Hint.of(
+        return Hint.forPause(
                 "run 'clusterctl resume': during a pause, PostgreSQL is not restarted automatically and no standby is promoted;"
                         + " to keep the pause, run 'clusterctl restart " + holder + " --in-place'",
                 "clusterctl resume");
@@ -14,7 +14,7 @@ public final class PauseHints {
 
     /** Returns the hint for a lease holder whose agent is unreachable. */
     public static Hint holderUnreachable(String holder, long epoch) {
-        return Hint.of(
+        return Hint.forPause(
                 "the lease of " + holder
                         + " does not expire during a pause: start its agent or, if its host is off, run '"
                         + declareDown(holder, epoch) + "'",

@@ -39,11 +39,11 @@ public enum ProblemCode {
     LEASE_HOLDER_UNREACHABLE(
             ProblemSeverity.NO_PRIMARY,
             "the lease holder is unreachable",
-            Hint.of("wait: the lease expires unless it is renewed, and then another node is promoted")),
+            Hint.toWait("wait: the lease expires unless it is renewed, and then another node is promoted")),
     PROMOTION_PENDING(
             ProblemSeverity.NO_PRIMARY,
             "the lease holder is not yet primary",
-            Hint.of("wait for the promotion; if this persists, see the agent log on NODE", Hint.SHOW_AGENT_LOG)),
+            Hint.toWait("wait for the promotion; if this persists, see the agent log on NODE", Hint.SHOW_AGENT_LOG)),
     NO_LEASE_HOLDER(
             ProblemSeverity.NO_PRIMARY,
             "no node holds the lease",
@@ -74,7 +74,7 @@ public enum ProblemCode {
     DETACHING(
             ProblemSeverity.NO_PRIMARY,
             "the data is being detached from Quorate",
-            Hint.of(
+            Hint.toWait(
                     "wait until PostgreSQL on NODE has stopped, or resume the cluster with 'clusterctl detach"
                             + " --cancel'",
                     "clusterctl detach --cancel")),
@@ -97,12 +97,12 @@ public enum ProblemCode {
     SWITCHOVER_PENDING(
             ProblemSeverity.WRITES_WAIT,
             "a switchover or failover is taking unusually long",
-            Hint.of("wait: the coordinator cancels it when it makes no progress; the agent log on NODE shows what"
+            Hint.toWait("wait: the coordinator cancels it when it makes no progress; the agent log on NODE shows what"
                     + " it waits for")),
     PAUSED(
             ProblemSeverity.NO_SUCCESSOR,
             "automatic failover is paused",
-            Hint.of("clusterctl resume", "clusterctl resume")),
+            Hint.forPause("clusterctl resume", "clusterctl resume")),
     RESUMING(
             ProblemSeverity.NO_SUCCESSOR,
             "automatic failover is being resumed",
@@ -267,7 +267,7 @@ public enum ProblemCode {
     WRONG_UPSTREAM(
             ProblemSeverity.NODE,
             "the standby streams from a node that is not the primary",
-            Hint.of(
+            Hint.toWait(
                     "wait: the agent points the standby to the primary; if this persists, see the agent log",
                     Hint.SHOW_AGENT_LOG)),
     REPLICATION_LAG(
@@ -292,7 +292,7 @@ public enum ProblemCode {
     ARCHIVE_CATCH_UP(
             ProblemSeverity.NODE,
             "the standby is catching up from the WAL archive",
-            Hint.of("wait: the standby streams again when it reaches WAL that the primary has")),
+            Hint.toWait("wait: the standby streams again when it reaches WAL that the primary has")),
     UPSTREAM_CHECK_FAILED(
             ProblemSeverity.NODE, "could not compare the standby's WAL with the primary's", Hints.RETRIED),
     CLONE_FAILED(
@@ -305,7 +305,7 @@ public enum ProblemCode {
     REWIND_FAILED(
             ProblemSeverity.NODE,
             "could not rewind the node",
-            Hint.of(
+            Hint.toWait(
                     "wait: the agent retries the rewind, and clones the node if it keeps failing; 'clusterctl"
                             + " reinit NODE' starts a clone now",
                     "clusterctl reinit NODE")),

@@ -19,7 +19,6 @@ import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalHistory;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -35,17 +34,6 @@ public final class Eligibility {
     private static final String FOREIGN = "holds the data of another cluster";
     private static final String REPLACED = "holds data that the cluster has replaced";
     private static final String UNMANAGED = "holds data that does not belong to the cluster";
-
-    /** Lists the obstacles that a node reports itself and that {@link #serverObstacles} also derives from its status. */
-    private static final Map<ProblemCode, String> ALSO_DERIVED = Map.of(
-            ProblemCode.REPLAY_PAUSED,
-            REPLAY_PAUSED,
-            ProblemCode.REJOIN_UNFINISHED,
-            UNFINISHED,
-            ProblemCode.DATA_FOREIGN,
-            FOREIGN,
-            ProblemCode.DATA_REPLACED,
-            REPLACED);
 
     private Eligibility() {}
 
@@ -187,8 +175,8 @@ public final class Eligibility {
         List<Obstacle> seen = serverObstacles(view, status);
         List<Obstacle> all = new ArrayList<>();
         status.notElectable()
-                .filter(reason ->
-                        seen.stream().noneMatch(obstacle -> obstacle.what().equals(ALSO_DERIVED.get(reason.code()))))
+                .filter(reason -> seen.stream()
+                        .noneMatch(obstacle -> obstacle.reportedAs().equals(Optional.of(reason.code()))))
                 .map(reason -> LostWal.isObstacle(reason)
                                 && status.leaseReport()
                                         .flatMap(LeaseReport::notElectable)
@@ -209,23 +197,27 @@ public final class Eligibility {
         NodeId node = status.node();
         List<Obstacle> found = new ArrayList<>();
         if (status.dataDirectory() != DataDirectory.PRESENT) {
-            found.add(Obstacle.blocking(
-                    status.dataDirectory() == DataDirectory.UNFINISHED ? UNFINISHED : NOT_PROMISED,
-                    node + " does not have a complete data directory: the directory is "
-                            + Wording.word(status.dataDirectory())));
+            String reason = node + " does not have a complete data directory: the directory is "
+                    + Wording.word(status.dataDirectory());
+            found.add(
+                    status.dataDirectory() == DataDirectory.UNFINISHED
+                            ? Obstacle.blocking(UNFINISHED, reason).alsoReportedAs(ProblemCode.REJOIN_UNFINISHED)
+                            : Obstacle.blocking(NOT_PROMISED, reason));
         } else if (isOther(status.systemIdentifier(), view.systemIdentifier())) {
             boolean isFormer = status.systemIdentifier()
                     .filter(view.state().previousSystemIdentifiers()::contains)
                     .isPresent();
             found.add(Obstacle.blocking(
-                    isFormer ? REPLACED : FOREIGN,
-                    node + " has system identifier " + unsigned(status.systemIdentifier()) + ", but the cluster has "
-                            + unsigned(view.systemIdentifier())));
+                            isFormer ? REPLACED : FOREIGN,
+                            node + " has system identifier " + unsigned(status.systemIdentifier())
+                                    + ", but the cluster has " + unsigned(view.systemIdentifier()))
+                    .alsoReportedAs(isFormer ? ProblemCode.DATA_REPLACED : ProblemCode.DATA_FOREIGN));
         }
         if (status.replayPaused()) {
             found.add(Obstacle.blocking(
-                    REPLAY_PAUSED,
-                    "WAL replay is paused on " + node + ": run SELECT pg_wal_replay_resume() on that node"));
+                            REPLAY_PAUSED,
+                            "WAL replay is paused on " + node + ": run SELECT pg_wal_replay_resume() on that node")
+                    .alsoReportedAs(ProblemCode.REPLAY_PAUSED));
         }
         return found;
     }

@@ -3,7 +3,6 @@ package io.quorate.agent.loop;
 import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
-import io.quorate.common.ProblemCode;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.FinishClusterRelease;
 import io.quorate.consensus.command.Rejection;
@@ -74,9 +73,9 @@ public final class DetachOperation {
         boolean isRunning = !processes.all().isEmpty();
         if (isRunning) {
             // A failed checkpoint makes the shutdown slower, but it is still clean. Clients keep writing during the
-            // checkpoint.
+            // checkpoint. It does not start if the programs that stop and start PostgreSQL are unavailable.
             if (server.checkpoint(CHECKPOINT, isWanted) instanceof ActionResult.Failed<Void> failed
-                    && failed.reason().contains(ProblemCode.PROGRAMS_UNAVAILABLE.summary())) {
+                    && failed.isBeforeStart()) {
                 return ActionResult.failed(failed.reason());
             }
         }

@@ -23,9 +23,6 @@ import org.slf4j.LoggerFactory;
 final class Operations implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Operations.class);
 
-    /** The reason for the failure of an operation that {@link #abortForElection} has interrupted. */
-    static final String INTERRUPTED_BY_ELECTION = "interrupted by an election of a new primary";
-
     private static final long STOP_TIMEOUT_SECONDS = 1;
     private static final Set<OperationCode> REJOINING =
             Set.of(OperationCode.REWIND, OperationCode.CLONE, OperationCode.START);
@@ -72,7 +69,8 @@ final class Operations implements AutoCloseable {
             Thread.interrupted();
         }
         return isAbortedForElection && result instanceof ActionResult.Failed<T>
-                ? ActionResult.failedDueToSource(INTERRUPTED_BY_ELECTION)
+                ? new ActionResult.Failed<>(
+                        "interrupted by an election of a new primary", ActionResult.Extent.INTERRUPTED_BY_ELECTION)
                 : result;
     }
 

@@ -86,7 +86,7 @@ final class RejoinMemory {
         }
         resetStarts();
         if (result instanceof ActionResult.Failed<Void> failed
-                && !failed.reason().equals(Operations.INTERRUPTED_BY_ELECTION)) {
+                && failed.extent() != ActionResult.Extent.INTERRUPTED_BY_ELECTION) {
             cloneFailure = Optional.of(StandbyActions.CLONING.failure(ServerError.brief(failed.reason())));
             sinceFailedClone.restart();
         } else {
@@ -124,7 +124,7 @@ final class RejoinMemory {
         } else if (request != ServerRequest.REINIT) {
             rewindTried |= switch (failed.extent()) {
                 case BEFORE_BEGIN -> false;
-                case SOURCE_LOST -> ++lostRewindSources >= MAX_LOST_REWIND_SOURCES;
+                case SOURCE_LOST, INTERRUPTED_BY_ELECTION -> ++lostRewindSources >= MAX_LOST_REWIND_SOURCES;
                 case NOT_KNOWN, COMMITS_BLOCKED -> ++failedRewinds >= MAX_FAILED_REWINDS;
                 case FOR_DATA -> true;
             };

@@ -34,6 +34,8 @@ public sealed interface ActionResult<T> {
         /** Another server, on which the operation depends, failed during the operation. */
         SOURCE_LOST,
         BEFORE_BEGIN,
+        /** The agent interrupted the operation, because an election needs this node's promise. */
+        INTERRUPTED_BY_ELECTION,
         /** The operation was abandoned because commits are waiting for a synchronous standby. */
         COMMITS_BLOCKED
     }

@@ -47,6 +47,16 @@ class LoopMemoryTest {
     }
 
     @Test
+    void a_clone_that_an_election_interrupted_is_not_reported_as_failed() {
+        assertThat(memory.rejoin().recentCloneFailure()).isPresent();
+
+        memory.rejoin()
+                .cloned(new ActionResult.Failed<>("reworded", ActionResult.Extent.INTERRUPTED_BY_ELECTION), true);
+
+        assertThat(memory.rejoin().recentCloneFailure()).isEmpty();
+    }
+
+    @Test
     void the_slots_of_a_slow_primary_are_checked_less_often() {
         memory.slotsChecked();
         pass(Duration.ofMinutes(1));

@@ -188,7 +188,7 @@ final class ClusterProblems {
                 ProblemCode.NO_LEASE_HOLDER,
                 what + obstacle.map(each -> "; " + each.reason()).orElse(""));
         if (state.pause().blocksLeaseChanges()) {
-            return Stream.of(finding.withHint(Hint.of(
+            return Stream.of(finding.withHint(Hint.forPause(
                     "run 'clusterctl resume': the lease is not granted while the cluster is paused",
                     "run 'clusterctl resume'")));
         }

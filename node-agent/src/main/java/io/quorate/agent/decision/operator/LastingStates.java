@@ -37,10 +37,10 @@ final class LastingStates {
                 && view.state().pause().kind() == PauseState.Kind.PAUSED
                 && !isRejoining(view, finding)
                 && !finding.remedy().isEmpty()
-                && !finding.remedy().contains(RESUME)) {
+                && finding.hint().kind() != Hint.Kind.FOR_PAUSE) {
             String advice = "the agents do not correct this in a pause: run '" + RESUME + "'";
             return finding.withHint(
-                    Hint.of(advice + (hasCause(view, finding) ? ", and " + finding.remedy() : ""), RESUME));
+                    Hint.forPause(advice + (hasCause(view, finding) ? ", and " + finding.remedy() : ""), RESUME));
         }
         boolean hasNoAdvice =
                 code == ProblemCode.NO_LEASE_HOLDER && finding.hint().equals(code.hint(""));
@@ -49,7 +49,7 @@ final class LastingStates {
 
     /** Returns true if the advice is for a failure that the node reports, which a resume alone does not remove. */
     private static boolean hasCause(ClusterView view, Finding finding) {
-        return !finding.remedy().startsWith("wait")
+        return finding.hint().kind() != Hint.Kind.WAIT
                 && finding.node()
                         .flatMap(view::fresh)
                         .flatMap(status -> status.remarks().cause())

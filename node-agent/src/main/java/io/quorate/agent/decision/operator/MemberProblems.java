@@ -185,7 +185,7 @@ final class MemberProblems {
      */
     private static Hint remedyForState(NodeStatus status) {
         return switch (status.state()) {
-            case CLONING, REWINDING -> Hint.of("wait: the standby is rejoining the cluster");
+            case CLONING, REWINDING -> Hint.toWait("wait: the standby is rejoining the cluster");
             case STARTING, CATCHING_UP, FENCED, STREAMING ->
                 Hint.of("the standby is rejoining the cluster; if it makes no progress, the PostgreSQL server log shows"
                         + " why, and 'clusterctl reinit " + status.node() + "' rebuilds it");

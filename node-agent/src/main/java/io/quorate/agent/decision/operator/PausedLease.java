@@ -37,10 +37,10 @@ final class PausedLease {
         boolean hasData = status.dataDirectory() == DataDirectory.PRESENT;
         String fact = "the agent does not " + (hasData ? "start PostgreSQL" : "clone a standby") + " in a pause: run ";
         if (!hasData && !ReinitPreflight.check(view, status.node(), false).isEmpty()) {
-            return Hint.of(fact + "'clusterctl resume'", "clusterctl resume");
+            return Hint.forPause(fact + "'clusterctl resume'", "clusterctl resume");
         }
         String command = (hasData ? "clusterctl restart " : "clusterctl reinit ") + status.node();
-        return Hint.of(fact + "'" + command + "' or 'clusterctl resume'", command);
+        return Hint.forPause(fact + "'" + command + "' or 'clusterctl resume'", command);
     }
 
     /** Returns the hint for a cluster that is resuming. */

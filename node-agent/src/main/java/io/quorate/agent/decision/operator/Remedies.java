@@ -72,7 +72,7 @@ public final class Remedies {
             return of(node, cause.text());
         }
         if (state == NodeState.CLONING) {
-            return Hint.of("wait: the node could not be rewound, and is being cloned");
+            return Hint.toWait("wait: the node could not be rewound, and is being cloned");
         }
         return known(node, cause.text()).orElseGet(() -> ProblemCode.REWIND_FAILED.hint(node.name()));
     }

@@ -7,10 +7,13 @@ import static io.quorate.agent.decision.operator.TestCluster.coordinator;
 import static io.quorate.agent.decision.operator.TestCluster.healthy;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.NodeState;
+import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.peer.StatusBuilder;
+import io.quorate.common.Hint;
 import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.PauseState;
 import io.quorate.consensus.model.PauseState.Kind;
@@ -91,6 +94,27 @@ final class PausedLeaseTest {
         assertThat(adviceForB(cluster)).contains("run 'clusterctl reinit node-b'");
 
         assertThat(adviceForB(cluster.notEstablished())).contains("run 'clusterctl resume'");
+    }
+
+    @Test
+    void the_kind_of_a_hint_decides_how_a_pause_changes_it() {
+        Remarks failure = new Remarks(
+                Optional.of(ProblemCode.REWIND_FAILED.remark("failed")),
+                List.of(),
+                List.of(),
+                false,
+                BackupReport.NONE);
+        TestCluster cluster = healthy()
+                .pause(Kind.PAUSED)
+                .reports(StatusBuilder.unknown("node-b", NodeState.STOPPED).remarks(failure));
+        Finding finding = Finding.of(B, ProblemCode.NOT_STREAMING, "does not stream");
+        String resume = "the agents do not correct this in a pause: run 'clusterctl resume'";
+
+        assertThat(List.of(Hint.toWait("advice"), Hint.forPause("advice"), Hint.of("advice")))
+                .map(hint -> LastingStates.withWayOut(cluster.view(), finding.withHint(hint))
+                        .remedy())
+                .containsExactly(resume, "advice", resume + ", and advice");
+        assertThat(adviceForB(cluster)).isEqualTo(resume);
     }
 
     private static String adviceForB(TestCluster cluster) {

@@ -7,6 +7,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.quorate.agent.os.ProcessStatus;
 import io.quorate.agent.os.StandInServer;
+import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.local.LocalPostgresServer;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
@@ -74,7 +75,10 @@ class ServerStopIT {
                     PosixFilePermissions.fromString("rwxr-xr-x"));
             LocalPostgresServer agent = server.restartAgent(server.settings().divergentWalQuota(), programs);
 
-            assertThat(server.failed(agent.checkpoint(LIMIT))).contains("cannot start PostgreSQL's programs");
+            assertThat(agent.checkpoint(LIMIT)).isInstanceOfSatisfying(ActionResult.Failed.class, failed -> {
+                assertThat(failed.reason()).contains("cannot start PostgreSQL's programs");
+                assertThat(failed.isBeforeStart()).isTrue();
+            });
             assertThat(new ProgramCheck(agent.context()).hasFailed()).isEqualTo(isReported);
         }
     }
