@@ -28,6 +28,20 @@ class TidyChecksTest {
     }
 
     @Test
+    void a_message_may_be_written_anywhere_but_parsed_only_at_the_boundary() {
+        SourceFile legacy =
+                file(MAIN + "LegacyText.java", "public static String write() {} public static Code parse(String s) {}");
+        SourceFile user =
+                file(MAIN + "A.java", "LegacyText.write();\nLegacyText.parse(s);\ns.contains(LegacyText.FAILED);");
+
+        assertThat(findings(new MessageParsing(List.of()), legacy, user))
+                .extracting(Finding::line)
+                .containsExactly(2, 3);
+        assertThat(findings(new MessageParsing(List.of("A.java")), legacy, user))
+                .isEmpty();
+    }
+
+    @Test
     void a_long_method_is_noticed_with_its_line() {
         SourceFile file =
                 file(MAIN + "A.java", "class A {\n  @Deprecated\n  void m(\n      int x) {\n    x++;\n  }\n}\n");

@@ -55,6 +55,11 @@ class TidyTest {
         assertTidy(new AbsentPrograms());
     }
 
+    @Test
+    void messages_are_parsed_only_at_the_boundary() {
+        assertTidy(new MessageParsing(entries("message-parsers.txt")));
+    }
+
     static Check bannedWords() {
         return new BannedWords(entries("banned-words.txt"), entries("allowed-foreign-names.txt"));
     }
