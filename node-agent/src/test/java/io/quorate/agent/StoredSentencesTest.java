@@ -2,8 +2,6 @@ package io.quorate.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.decision.operator.Failback;
-import io.quorate.agent.decision.operator.SlotProtection;
 import io.quorate.agent.postgres.config.OriginalConfiguration;
 import io.quorate.common.EventCode;
 import io.quorate.common.LegacyText;
@@ -40,10 +38,10 @@ class StoredSentencesTest {
 
     @Test
     void the_marks_in_the_name_of_a_requester_are_unchanged() {
-        assertThat(SlotProtection.ACCEPTS_LOSS).isEqualTo(", accepting the loss of slots");
-        assertThat(Failback.FOR_FAILBACK).isEqualTo(" (failback)");
-        assertThat(Failback.FOR_FULL_DISK).isEqualTo(" (out of disk space)");
-        assertThat(Failback.FOR_NODE_STOP).isEqualTo("quorate-agent stop");
+        assertThat(LegacyText.ACCEPTS_SLOT_LOSS).isEqualTo(", accepting the loss of slots");
+        assertThat(LegacyText.FOR_FAILBACK).isEqualTo(" (failback)");
+        assertThat(LegacyText.FOR_FULL_DISK).isEqualTo(" (out of disk space)");
+        assertThat(LegacyText.FOR_NODE_STOP).isEqualTo("quorate-agent stop");
         assertThat(OriginalConfiguration.REQUESTER_PREFIX).isEqualTo("adoption of ");
     }
 

@@ -277,6 +277,14 @@ public final class LegacyText {
     /** Begins the stored reason for which a primary releases its lease in a switchover. */
     public static final String RELEASED_FOR_SWITCHOVER = "switchover to ";
 
+    // The history stores these texts as part of the requester when an agent, not an operator, has chosen the primary.
+    public static final String FOR_FAILBACK = " (failback)";
+    public static final String FOR_FULL_DISK = " (out of disk space)";
+    public static final String FOR_NODE_STOP = "quorate-agent stop";
+
+    /** Ends the stored requester of a switchover that may lose replication slots. */
+    public static final String ACCEPTS_SLOT_LOSS = ", accepting the loss of slots";
+
     private LegacyText() {}
 
     /** Returns the stored reason for {@link PromotionCause#FORCED_FAILOVER}. */

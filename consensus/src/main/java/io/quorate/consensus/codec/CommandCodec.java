@@ -142,7 +142,8 @@ public final class CommandCodec {
                 Fields.node("holder of the lease grant", message.getHolder()),
                 Fields.epoch("epoch of the lease grant", message.getEpoch()),
                 Fields.required("evidence", message.hasEvidence(), message.getEvidence(), EvidenceCodec::fromProto),
-                message.getReason());
+                message.getReason(),
+                ReasonCodec.fromProto(message.hasReasonFields(), message.getReasonFields()));
     }
 
     private static ClusterCommand renewLease(RenewLease message) throws CodecException {
@@ -174,7 +175,8 @@ public final class CommandCodec {
                 Fields.count("renewal count of the released lease", message.getRenewalsSeen()),
                 Fields.optional(message.hasFinalPosition(), message.getFinalPosition(), ModelCodec::fromProto),
                 Fields.optionalNode("successor of the released lease", message.getSuccessor()),
-                message.getReason());
+                message.getReason(),
+                ReasonCodec.fromProto(message.hasReasonFields(), message.getReasonFields()));
     }
 
     private static ClusterCommand expireLease(ExpireLease message) throws CodecException {
@@ -222,7 +224,8 @@ public final class CommandCodec {
                 Fields.optionalNode("switchover source", message.getFrom()),
                 Fields.node("switchover target", message.getTo()),
                 message.getRequestedBy(),
-                message.getInPause());
+                message.getInPause(),
+                ReasonCodec.fromProto(message.hasReasonFields(), message.getReasonFields()));
     }
 
     private static ClusterCommand endSwitchover(EndSwitchover message) throws CodecException {

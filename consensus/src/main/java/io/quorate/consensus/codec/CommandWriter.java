@@ -65,13 +65,13 @@ public final class CommandWriter implements CommandHandler<io.quorate.proto.v1.C
 
     @Override
     public io.quorate.proto.v1.ClusterCommand grantLease(ClusterCommand.GrantLease command) {
-        return envelope()
-                .setGrantLease(GrantLease.newBuilder()
-                        .setHolder(command.holder().name())
-                        .setEpoch(command.epoch().number())
-                        .setEvidence(EvidenceCodec.toProto(command.evidence()))
-                        .setReason(command.reason()))
-                .build();
+        var message = GrantLease.newBuilder()
+                .setHolder(command.holder().name())
+                .setEpoch(command.epoch().number())
+                .setEvidence(EvidenceCodec.toProto(command.evidence()))
+                .setReason(command.reason());
+        command.fields().flatMap(ReasonCodec::toProto).ifPresent(message::setReasonFields);
+        return envelope().setGrantLease(message).build();
     }
 
     @Override
@@ -106,6 +106,7 @@ public final class CommandWriter implements CommandHandler<io.quorate.proto.v1.C
                 .setSuccessor(command.successor().map(NodeId::name).orElse(""))
                 .setReason(command.reason());
         command.finalPosition().ifPresent(position -> message.setFinalPosition(ModelCodec.toProto(position)));
+        command.fields().flatMap(ReasonCodec::toProto).ifPresent(message::setReasonFields);
         return envelope().setReleaseLease(message).build();
     }
 
@@ -190,15 +191,15 @@ public final class CommandWriter implements CommandHandler<io.quorate.proto.v1.C
 
     @Override
     public io.quorate.proto.v1.ClusterCommand beginSwitchover(ClusterCommand.BeginSwitchover command) {
-        return envelope()
-                .setBeginSwitchover(BeginSwitchover.newBuilder()
-                        .setId(command.id())
-                        .setKind(ModelCodec.toProto(command.kind()))
-                        .setFrom(command.from().map(NodeId::name).orElse(""))
-                        .setTo(command.to().name())
-                        .setRequestedBy(command.requestedBy())
-                        .setInPause(command.isInPause()))
-                .build();
+        var message = BeginSwitchover.newBuilder()
+                .setId(command.id())
+                .setKind(ModelCodec.toProto(command.kind()))
+                .setFrom(command.from().map(NodeId::name).orElse(""))
+                .setTo(command.to().name())
+                .setRequestedBy(command.requestedBy())
+                .setInPause(command.isInPause());
+        command.fields().flatMap(ReasonCodec::toProto).ifPresent(message::setReasonFields);
+        return envelope().setBeginSwitchover(message).build();
     }
 
     @Override

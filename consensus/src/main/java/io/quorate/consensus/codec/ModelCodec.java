@@ -11,6 +11,7 @@ import io.quorate.consensus.model.PauseState;
 import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.ReservedTimeline;
 import io.quorate.consensus.model.SitePolicy;
+import io.quorate.consensus.model.StoredSentences;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.Vacancy;
 import io.quorate.consensus.model.WalPosition;
@@ -47,6 +48,7 @@ public final class ModelCodec {
                 .setReason(lease.reason())
                 .setPossibleLossBytes(lease.possibleLossBytes())
                 .setIsDoubted(lease.isSuspected());
+        ReasonCodec.toProto(lease.fields()).ifPresent(message::setReasonFields);
         lease.position().ifPresent(position -> message.setPosition(toProto(position)));
         lease.predecessor().ifPresent(predecessor -> message.setPredecessor(toProto(predecessor)));
         lease.incarnation().ifPresent(incarnation -> message.setIncarnation(incarnation.id()));
@@ -68,7 +70,10 @@ public final class ModelCodec {
                         ? Optional.empty()
                         : Optional.of(Fields.incarnation("incarnation of the lease holder", message.getIncarnation())),
                 Fields.optional(message.hasCompleteness(), message.getCompleteness(), ModelCodec::fromProto),
-                message.getIsDoubted());
+                message.getIsDoubted(),
+                StoredSentences.ofGrant(
+                        ReasonCodec.fromProto(message.hasReasonFields(), message.getReasonFields()),
+                        message.getReason()));
     }
 
     static io.quorate.proto.v1.Completeness toProto(Completeness completeness) {
@@ -89,7 +94,7 @@ public final class ModelCodec {
     }
 
     public static io.quorate.proto.v1.Promotion toProto(Promotion promotion) {
-        return io.quorate.proto.v1.Promotion.newBuilder()
+        var message = io.quorate.proto.v1.Promotion.newBuilder()
                 .setEpoch(promotion.epoch().number())
                 .setNumber(promotion.number())
                 .setHolder(promotion.holder().name())
@@ -99,8 +104,9 @@ public final class ModelCodec {
                 .setReason(promotion.reason())
                 .setLostBytes(promotion.lostBytes())
                 .setId(promotion.id())
-                .setForeign(promotion.isForeign())
-                .build();
+                .setForeign(promotion.isForeign());
+        ReasonCodec.toProto(promotion.fields()).ifPresent(message::setReasonFields);
+        return message.build();
     }
 
     public static Promotion fromProto(io.quorate.proto.v1.Promotion message) throws CodecException {
@@ -114,7 +120,10 @@ public final class ModelCodec {
                 message.getReason(),
                 Fields.count("WAL bytes lost in the promotion", message.getLostBytes()),
                 message.getId(),
-                message.getForeign());
+                message.getForeign(),
+                StoredSentences.ofGrant(
+                        ReasonCodec.fromProto(message.hasReasonFields(), message.getReasonFields()),
+                        message.getReason()));
     }
 
     public static io.quorate.proto.v1.ReservedTimeline toProto(ReservedTimeline reserved) {
@@ -221,13 +230,14 @@ public final class ModelCodec {
     }
 
     public static io.quorate.proto.v1.Switchover toProto(Switchover switchover) {
-        return io.quorate.proto.v1.Switchover.newBuilder()
+        var message = io.quorate.proto.v1.Switchover.newBuilder()
                 .setId(switchover.id())
                 .setKind(toProto(switchover.kind()))
                 .setFrom(switchover.from().map(NodeId::name).orElse(""))
                 .setTo(switchover.to().name())
-                .setRequestedBy(switchover.requestedBy())
-                .build();
+                .setRequestedBy(switchover.requestedBy());
+        ReasonCodec.toProto(switchover.fields()).ifPresent(message::setReasonFields);
+        return message.build();
     }
 
     public static Switchover fromProto(io.quorate.proto.v1.Switchover message) throws CodecException {
@@ -236,7 +246,10 @@ public final class ModelCodec {
                 fromProto(message.getKind()),
                 Fields.optionalNode("switchover source", message.getFrom()),
                 Fields.node("switchover target", message.getTo()),
-                message.getRequestedBy());
+                message.getRequestedBy(),
+                StoredSentences.ofSwitchover(
+                        ReasonCodec.fromProto(message.hasReasonFields(), message.getReasonFields()),
+                        message.getRequestedBy()));
     }
 
     public static SwitchoverKind toProto(Switchover.Kind kind) {
@@ -278,6 +291,7 @@ public final class ModelCodec {
                 .setPositionIsFinal(vacancy.positionIsFinal())
                 .setReason(vacancy.reason())
                 .setSuccessor(vacancy.successor().map(NodeId::name).orElse(""));
+        ReasonCodec.toProto(vacancy.fields()).ifPresent(message::setReasonFields);
         vacancy.position().ifPresent(position -> message.setPosition(toProto(position)));
         vacancy.completeness().ifPresent(completeness -> message.setCompleteness(toProto(completeness)));
         return message.build();
@@ -296,6 +310,9 @@ public final class ModelCodec {
                 message.getPositionIsFinal(),
                 message.getReason(),
                 Fields.optionalNode("successor of the previous lease", message.getSuccessor()),
-                Fields.optional(message.hasCompleteness(), message.getCompleteness(), ModelCodec::fromProto));
+                Fields.optional(message.hasCompleteness(), message.getCompleteness(), ModelCodec::fromProto),
+                StoredSentences.ofVacancy(
+                        ReasonCodec.fromProto(message.hasReasonFields(), message.getReasonFields()),
+                        message.getReason()));
     }
 }

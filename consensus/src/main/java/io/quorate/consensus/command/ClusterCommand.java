@@ -11,6 +11,7 @@ import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Placement;
+import io.quorate.consensus.model.ReasonFields;
 import io.quorate.consensus.model.ScheduledOperation;
 import io.quorate.consensus.model.SettingsVersion;
 import io.quorate.consensus.model.Source;
@@ -120,7 +121,17 @@ public sealed interface ClusterCommand {
     /**
      * Grants the lease of the next epoch to a node. The node cannot use the lease until its first renewal is applied.
      */
-    record GrantLease(NodeId holder, Epoch epoch, Evidence evidence, String reason) implements ClusterCommand {
+    record GrantLease(NodeId holder, Epoch epoch, Evidence evidence, String reason, Optional<ReasonFields> fields)
+            implements ClusterCommand {
+        public GrantLease(NodeId holder, Epoch epoch, Evidence evidence, String reason) {
+            this(holder, epoch, evidence, reason, Optional.empty());
+        }
+
+        @Override
+        public int formatVersion() {
+            return fields.isPresent() ? Acknowledgements.FORMAT : ClusterCommand.super.formatVersion();
+        }
+
         @Override
         public <R> R accept(CommandHandler<R> handler) {
             return handler.grantLease(this);
@@ -204,8 +215,24 @@ public sealed interface ClusterCommand {
             long renewalsSeen,
             Optional<WalPosition> finalPosition,
             Optional<NodeId> successor,
-            String reason)
+            String reason,
+            Optional<ReasonFields> fields)
             implements ClusterCommand {
+        public ReleaseLease(
+                NodeId holder,
+                Epoch epoch,
+                long renewalsSeen,
+                Optional<WalPosition> finalPosition,
+                Optional<NodeId> successor,
+                String reason) {
+            this(holder, epoch, renewalsSeen, finalPosition, successor, reason, Optional.empty());
+        }
+
+        @Override
+        public int formatVersion() {
+            return fields.isPresent() ? Acknowledgements.FORMAT : ClusterCommand.super.formatVersion();
+        }
+
         @Override
         public <R> R accept(CommandHandler<R> handler) {
             return handler.releaseLease(this);
@@ -349,14 +376,33 @@ public sealed interface ClusterCommand {
      * @param isInPause whether an operator requested this switchover in a pause; an automatic one never begins in a pause
      */
     record BeginSwitchover(
-            long id, Switchover.Kind kind, Optional<NodeId> from, NodeId to, String requestedBy, boolean isInPause)
+            long id,
+            Switchover.Kind kind,
+            Optional<NodeId> from,
+            NodeId to,
+            String requestedBy,
+            boolean isInPause,
+            Optional<ReasonFields> fields)
             implements ClusterCommand {
+        public BeginSwitchover(
+                long id,
+                Switchover.Kind kind,
+                Optional<NodeId> from,
+                NodeId to,
+                String requestedBy,
+                boolean isInPause) {
+            this(id, kind, from, to, requestedBy, isInPause, Optional.empty());
+        }
+
         public BeginSwitchover(long id, Switchover.Kind kind, Optional<NodeId> from, NodeId to, String requestedBy) {
             this(id, kind, from, to, requestedBy, false);
         }
 
         @Override
         public int formatVersion() {
+            if (fields.isPresent()) {
+                return Acknowledgements.FORMAT;
+            }
             return isInPause ? PAUSE_FORMAT : ClusterState.FIRST_FORMAT_VERSION;
         }
 

@@ -30,7 +30,35 @@ public record Lease(
         Optional<Vacancy> predecessor,
         Optional<Incarnation> incarnation,
         Optional<Completeness> completeness,
-        boolean isSuspected) {
+        boolean isSuspected,
+        ReasonFields fields) {
+    /** Creates a record that has only a sentence, as earlier formats do. */
+    public Lease(
+            NodeId holder,
+            Epoch epoch,
+            Duration duration,
+            long renewals,
+            String reason,
+            Optional<WalPosition> position,
+            long possibleLossBytes,
+            Optional<Vacancy> predecessor,
+            Optional<Incarnation> incarnation,
+            Optional<Completeness> completeness,
+            boolean isSuspected) {
+        this(
+                holder,
+                epoch,
+                duration,
+                renewals,
+                reason,
+                position,
+                possibleLossBytes,
+                predecessor,
+                incarnation,
+                completeness,
+                isSuspected,
+                StoredSentences.ofGrant(Optional.empty(), reason));
+    }
 
     /** Creates a lease without a predecessor. */
     public Lease(
@@ -75,7 +103,8 @@ public record Lease(
                 predecessor,
                 incarnation,
                 completeness,
-                false);
+                false,
+                fields);
     }
 
     public Lease suspected() {
@@ -90,7 +119,8 @@ public record Lease(
                 predecessor,
                 incarnation,
                 completeness,
-                true);
+                true,
+                fields);
     }
 
     /**
@@ -109,7 +139,8 @@ public record Lease(
                 Optional.empty(),
                 incarnation,
                 Optional.empty(),
-                isSuspected);
+                isSuspected,
+                fields);
     }
 
     /** Returns a copy of this lease with the given WAL position, unless the lease already has a position. */
@@ -126,6 +157,7 @@ public record Lease(
                 predecessor,
                 incarnation,
                 completeness,
-                isSuspected);
+                isSuspected,
+                fields);
     }
 }

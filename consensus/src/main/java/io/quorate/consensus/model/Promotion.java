@@ -1,5 +1,7 @@
 package io.quorate.consensus.model;
 
+import java.util.Optional;
+
 /**
  * One entry of the cluster's promotion history.
  *
@@ -22,8 +24,9 @@ public record Promotion(
         String reason,
         long lostBytes,
         long id,
-        boolean isForeign) {
-    /** Creates a promotion without an ID. */
+        boolean isForeign,
+        ReasonFields fields) {
+    /** Creates a promotion as earlier formats record it. */
     public Promotion(
             Epoch epoch,
             int number,
@@ -33,6 +36,17 @@ public record Promotion(
             Lsn forkLsn,
             String reason,
             long lostBytes) {
-        this(epoch, number, holder, timeline, parentTimeline, forkLsn, reason, lostBytes, 0, false);
+        this(
+                epoch,
+                number,
+                holder,
+                timeline,
+                parentTimeline,
+                forkLsn,
+                reason,
+                lostBytes,
+                0,
+                false,
+                StoredSentences.ofGrant(Optional.empty(), reason));
     }
 }

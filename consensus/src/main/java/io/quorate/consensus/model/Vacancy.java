@@ -22,7 +22,30 @@ public record Vacancy(
         boolean positionIsFinal,
         String reason,
         Optional<NodeId> successor,
-        Optional<Completeness> completeness) {
+        Optional<Completeness> completeness,
+        ReasonFields fields) {
+    /** Creates a record that has only a sentence, as earlier formats do. */
+    public Vacancy(
+            Epoch epoch,
+            NodeId lastHolder,
+            boolean released,
+            Optional<WalPosition> position,
+            boolean positionIsFinal,
+            String reason,
+            Optional<NodeId> successor,
+            Optional<Completeness> completeness) {
+        this(
+                epoch,
+                lastHolder,
+                released,
+                position,
+                positionIsFinal,
+                reason,
+                successor,
+                completeness,
+                StoredSentences.ofVacancy(Optional.empty(), reason));
+    }
+
     /**
      * The reason that is recorded when a lease ends through the next grant, after its holder was suspected of having
      * failed.
@@ -37,7 +60,7 @@ public record Vacancy(
     }
 
     public boolean wasDeclaredDown() {
-        return released && reason.startsWith(DECLARED_DOWN_PREFIX);
+        return released && fields.has(ReasonFields.Flag.DECLARED_DOWN);
     }
 
     /** Returns true if the holder took part in ending its lease. An election treats every other end like an expiry. */
@@ -55,6 +78,6 @@ public record Vacancy(
      * write for a short time.
      */
     public boolean wasSuspected() {
-        return !released && reason.equals(SUSPECTED_REASON);
+        return !released && fields.has(ReasonFields.Flag.SUSPECTED);
     }
 }

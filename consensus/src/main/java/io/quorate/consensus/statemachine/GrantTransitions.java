@@ -13,6 +13,7 @@ import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.StateBuilder;
+import io.quorate.consensus.model.StoredSentences;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -54,7 +55,8 @@ final class GrantTransitions {
                 state.vacancy(),
                 own.map(Promise::incarnation),
                 own.filter(promise -> showsCompleteness(state, command)).map(GrantTransitions::completeness),
-                false);
+                false,
+                StoredSentences.ofGrant(command.fields(), command.reason()));
         boolean acceptsLoss = command.evidence() instanceof Evidence.OperatorChoice
                 || state.activeSettings().isAsync();
         return Transition.applied(withLease(state, lease)

@@ -11,6 +11,9 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.PauseState;
+import io.quorate.consensus.model.ReasonFields;
+import io.quorate.consensus.model.ReasonFields.Flag;
+import io.quorate.consensus.model.StoredSentences;
 import io.quorate.consensus.model.Vacancy;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
@@ -98,7 +101,8 @@ final class LeaseTransitions {
                 end.isFinal(),
                 command.reason(),
                 command.successor(),
-                lease.completeness());
+                lease.completeness(),
+                StoredSentences.ofVacancy(command.fields(), command.reason()));
         PauseState pause = state.pause().kind() == PauseState.Kind.RESUMING
                 ? PauseTransitions.running(state.pause())
                 : state.pause();
@@ -119,7 +123,7 @@ final class LeaseTransitions {
                 .or(() -> CommandPreconditions.leaseIsNotPaused(state))
                 .or(() -> wasNotRenewedSince(state, command.renewalsSeen()))
                 .map(reason -> CommandPreconditions.refused(state, reason))
-                .orElseGet(() -> Transition.applied(ended(state, "not renewed in time")));
+                .orElseGet(() -> Transition.applied(ended(state, false)));
     }
 
     static Optional<Rejection> isOfEpoch(ClusterState state, Epoch epoch) {
@@ -135,7 +139,8 @@ final class LeaseTransitions {
     }
 
     /** Returns the state after the lease has ended without being released by its holder. */
-    static ClusterState ended(ClusterState state, String reason) {
+    static ClusterState ended(ClusterState state, boolean isSuspected) {
+        String reason = isSuspected ? Vacancy.SUSPECTED_REASON : "not renewed in time";
         Lease lease = state.lease().orElseThrow();
         WalEnd end = WalEnd.of(lease);
         Vacancy vacancy = new Vacancy(
@@ -146,7 +151,9 @@ final class LeaseTransitions {
                 end.isFinal(),
                 reason,
                 Optional.empty(),
-                lease.completeness());
+                lease.completeness(),
+                StoredSentences.ofVacancy(
+                        ReasonFields.NONE.with(Flag.SUSPECTED, isSuspected).in(state), reason));
         return state.change()
                 .lease(Optional.empty())
                 .vacancy(Optional.of(vacancy))

@@ -1,6 +1,7 @@
 package io.quorate.consensus.statemachine;
 
 import io.quorate.common.LegacyText;
+import io.quorate.common.PromotionCause;
 import io.quorate.consensus.command.ClusterCommand.ReportPromoted;
 import io.quorate.consensus.command.ClusterCommand.ReserveTimeline;
 import io.quorate.consensus.command.Rejection;
@@ -9,8 +10,10 @@ import io.quorate.consensus.command.Transition;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.ReasonFields;
 import io.quorate.consensus.model.ReservedTimeline;
 import io.quorate.consensus.model.StateBuilder;
+import io.quorate.consensus.model.StoredSentences;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
@@ -127,7 +130,11 @@ final class PromotionTransitions {
                 isFirst ? lease.reason() : LegacyText.RESTART_REASON,
                 isFirst ? lease.possibleLossBytes() : 0,
                 command.id(),
-                command.isForeign());
+                command.isForeign(),
+                isFirst
+                        ? lease.fields()
+                        : StoredSentences.ofGrant(
+                                ReasonFields.of(PromotionCause.RESTART).in(state), LegacyText.RESTART_REASON));
     }
 
     private static boolean repeatsLast(ClusterState state, ReportPromoted command) {

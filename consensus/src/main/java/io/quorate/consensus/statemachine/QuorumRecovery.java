@@ -11,6 +11,7 @@ import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PauseState;
 import io.quorate.consensus.model.Placement;
+import io.quorate.consensus.model.ReasonFields.Flag;
 import io.quorate.consensus.model.ReservedTimeline;
 import io.quorate.consensus.model.StandbyCluster;
 import io.quorate.consensus.model.Timeline;
@@ -150,7 +151,7 @@ public final class QuorumRecovery {
     public static boolean keepsAllMembers(ClusterState recovered) {
         return recovered
                 .vacancy()
-                .filter(vacancy -> vacancy.reason().startsWith(LegacyText.ADDRESSES_CHANGED_BY))
+                .filter(vacancy -> vacancy.fields().has(Flag.ADDRESSES_CHANGED))
                 .isPresent();
     }
 

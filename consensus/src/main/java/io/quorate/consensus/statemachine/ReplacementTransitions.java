@@ -1,6 +1,7 @@
 package io.quorate.consensus.statemachine;
 
 import io.quorate.common.LegacyText;
+import io.quorate.common.PromotionCause;
 import io.quorate.consensus.command.ClusterCommand.ReplaceDatabase;
 import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.command.Rejection.Code;
@@ -10,6 +11,9 @@ import io.quorate.consensus.model.DatabaseReplacement;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.ReasonFields;
+import io.quorate.consensus.model.ReasonFields.Flag;
+import io.quorate.consensus.model.StoredSentences;
 import io.quorate.consensus.model.SyncReplication;
 import java.util.ArrayList;
 import java.util.List;
@@ -89,18 +93,24 @@ final class ReplacementTransitions {
         if (refusal.isPresent()) {
             return CommandPreconditions.refused(state, refusal.get());
         }
+        String reason = LegacyText.restoreReason(replacement.requestedBy());
         Lease lease = new Lease(
                 holder,
                 replacement.epoch(),
                 state.settings().leaseDuration(),
                 0,
-                LegacyText.restoreReason(replacement.requestedBy()),
+                reason,
                 Optional.empty(),
                 0,
                 Optional.empty(),
                 Optional.of(incarnation),
                 Optional.empty(),
-                false);
+                false,
+                StoredSentences.ofGrant(
+                        ReasonFields.of(PromotionCause.RESTORE)
+                                .with(Flag.REQUESTED)
+                                .in(state),
+                        reason));
         return Transition.applied(GrantTransitions.withLease(state, lease)
                 .systemIdentifier(Optional.of(replacement.after()))
                 .replacements(appended(state.replacements(), replacement))

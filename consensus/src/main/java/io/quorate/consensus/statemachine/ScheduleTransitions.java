@@ -5,6 +5,8 @@ import io.quorate.consensus.command.ClusterCommand.UpdateSchedule;
 import io.quorate.consensus.command.Rejection.Code;
 import io.quorate.consensus.command.Transition;
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.ReasonFields;
+import io.quorate.consensus.model.ReasonFields.Flag;
 import io.quorate.consensus.model.Schedule;
 import io.quorate.consensus.model.ScheduledOperation;
 import io.quorate.consensus.model.ScheduledOperation.Phase;
@@ -64,7 +66,9 @@ final class ScheduleTransitions {
                             Switchover.Kind.SWITCHOVER,
                             Optional.of(next.step().node()),
                             command.switchoverTo().get(),
-                            next.request().requestedBy()));
+                            next.request().requestedBy(),
+                            false,
+                            ReasonFields.NONE.with(Flag.REQUESTED).in(state)));
         }
         return CommandPreconditions.isRunning(state)
                 .map(paused -> CommandPreconditions.refused(state, paused))

@@ -11,7 +11,6 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
-import io.quorate.consensus.model.Vacancy;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -86,8 +85,13 @@ final class SuspicionTransitions {
                 .map(each -> new Promise(each.node(), each.position(), each.incarnation(), each.epoch()))
                 .toList();
         Transition granted = GrantTransitions.grant(
-                LeaseTransitions.ended(state, Vacancy.SUSPECTED_REASON),
-                new GrantLease(command.holder(), command.epoch(), new Evidence.Promises(permanent), command.reason()));
+                LeaseTransitions.ended(state, true),
+                new GrantLease(
+                        command.holder(),
+                        command.epoch(),
+                        new Evidence.Promises(permanent),
+                        command.reason(),
+                        command.fields()));
         return granted.rejection()
                 .map(reason -> CommandPreconditions.refused(state, reason))
                 .orElse(granted);

@@ -11,6 +11,7 @@ import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PauseState;
 import io.quorate.consensus.model.StateBuilder;
+import io.quorate.consensus.model.StoredSentences;
 import io.quorate.consensus.model.Switchover;
 import java.util.Objects;
 import java.util.Optional;
@@ -36,8 +37,13 @@ final class SwitchoverTransitions {
         if (refusal.isPresent()) {
             return CommandPreconditions.refused(state, refusal.get());
         }
-        Switchover pending =
-                new Switchover(command.id(), command.kind(), command.from(), command.to(), command.requestedBy());
+        Switchover pending = new Switchover(
+                command.id(),
+                command.kind(),
+                command.from(),
+                command.to(),
+                command.requestedBy(),
+                StoredSentences.ofSwitchover(command.fields(), command.requestedBy()));
         return Transition.applied(state.change()
                 .switchover(Optional.of(pending))
                 .lastSwitchoverId(command.id())

@@ -11,6 +11,7 @@ import static io.quorate.consensus.model.ClusterStates.incarnation;
 import static io.quorate.consensus.model.ClusterStates.position;
 import static io.quorate.consensus.model.ClusterStates.witness;
 
+import io.quorate.common.PromotionCause;
 import io.quorate.consensus.model.AccessSamples;
 import io.quorate.consensus.model.AccessState;
 import io.quorate.consensus.model.AuthorityRotation;
@@ -25,6 +26,8 @@ import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PermanentSlot;
 import io.quorate.consensus.model.PolicyVersion;
 import io.quorate.consensus.model.PostgresSettings;
+import io.quorate.consensus.model.ReasonFields;
+import io.quorate.consensus.model.ReasonFields.Flag;
 import io.quorate.consensus.model.ScheduledOperations;
 import io.quorate.consensus.model.SettingsVersion;
 import io.quorate.consensus.model.SitePolicy;
@@ -132,19 +135,7 @@ public final class CommandSamples {
                 new ClusterCommand.AddMember(
                         CHANGE.appliedTo(data(NODE_C)).withRaftIncarnation(2), Optional.of(NODE_C), "ops@laptop"));
         samples.put("remove", new ClusterCommand.RemoveMember(WITNESS, "ops@laptop"));
-        Optional<WalPosition> acknowledged = Optional.of(new WalPosition(new Timeline(2), new Lsn(0x3000100)));
-        samples.put(
-                "renew-acknowledged",
-                new ClusterCommand.RenewLease(NODE_A, EPOCH, acknowledged, Optional.empty(), acknowledged));
-        samples.put(
-                "renew-for-acknowledged",
-                new ClusterCommand.RenewLeaseFor(NODE_A, EPOCH, 5, Duration.ofSeconds(6), acknowledged, acknowledged));
-        samples.put(
-                "promoted-foreign",
-                new ClusterCommand.ReportPromoted(
-                        NODE_A, EPOCH, new Timeline(3), new Timeline(2), new Lsn(8), -5, true));
-        samples.put("kept-wal", new RecordKeptWal(NODE_A, true, Optional.of(new Timeline(3))));
-        samples.put("repair-voter", new RepairVoter(NODE_A, 1, 2, "10.0.0.1:7400"));
+        addStorageFaultCommands(samples);
         samples.put("expire", new ClusterCommand.ExpireLease(EPOCH, 5));
         samples.put("reserve", new ClusterCommand.ReserveTimeline(NODE_A, EPOCH, new Timeline(0xFFFF_FFFFL)));
         samples.put(
@@ -286,5 +277,33 @@ public final class CommandSamples {
                 new SourceCommand.Report(EPOCH, SYSTEM_IDENTIFIER, ClusterStates.sourceServer(true, 3)));
         samples.put("promote-cluster", new SourceCommand.Promote(EPOCH, PROMISES, true, 4096, "forced"));
         samples.put("forget-source", new SourceCommand.Forget(EPOCH));
+    }
+
+    private static void addStorageFaultCommands(Map<String, ClusterCommand> samples) {
+        Optional<WalPosition> acknowledged = Optional.of(new WalPosition(new Timeline(2), new Lsn(0x3000100)));
+        samples.put(
+                "renew-acknowledged",
+                new ClusterCommand.RenewLease(NODE_A, EPOCH, acknowledged, Optional.empty(), acknowledged));
+        samples.put(
+                "renew-for-acknowledged",
+                new ClusterCommand.RenewLeaseFor(NODE_A, EPOCH, 5, Duration.ofSeconds(6), acknowledged, acknowledged));
+        samples.put(
+                "promoted-foreign",
+                new ClusterCommand.ReportPromoted(
+                        NODE_A, EPOCH, new Timeline(3), new Timeline(2), new Lsn(8), -5, true));
+        Optional<ReasonFields> fields = Optional.of(new ReasonFields(
+                PromotionCause.SWITCHOVER, Set.of(Flag.values()), Optional.of(NODE_A), List.of(NODE_C), true));
+        samples.put(
+                "grant-fields",
+                new ClusterCommand.GrantLease(NODE_A, EPOCH, new Evidence.FirstPrimary(), "any", fields));
+        samples.put(
+                "release-fields",
+                new ClusterCommand.ReleaseLease(NODE_A, EPOCH, 5, Optional.empty(), Optional.empty(), "any", fields));
+        samples.put(
+                "switchover-fields",
+                new ClusterCommand.BeginSwitchover(
+                        1, Switchover.Kind.FAILOVER, Optional.empty(), NODE_A, "ops", false, fields));
+        samples.put("kept-wal", new RecordKeptWal(NODE_A, true, Optional.of(new Timeline(3))));
+        samples.put("repair-voter", new RepairVoter(NODE_A, 1, 2, "10.0.0.1:7400"));
     }
 }

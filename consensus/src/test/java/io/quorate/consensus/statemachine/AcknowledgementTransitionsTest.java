@@ -9,6 +9,7 @@ import static io.quorate.consensus.model.ClusterStates.incarnation;
 import static io.quorate.consensus.model.ClusterStates.position;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.common.PromotionCause;
 import io.quorate.consensus.codec.CodecException;
 import io.quorate.consensus.codec.StateCodec;
 import io.quorate.consensus.command.ClusterCommand;
@@ -23,7 +24,11 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.DatabaseReplacement;
 import io.quorate.consensus.model.DecisionLog;
+import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.LoggedDecision;
+import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.ReasonFields;
+import io.quorate.consensus.model.ReasonFields.Flag;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
@@ -161,6 +166,42 @@ class AcknowledgementTransitionsTest {
         force(REVERTED);
 
         assertThat(state.acknowledgements()).isEqualTo(Acknowledgements.NONE);
+    }
+
+    @Test
+    void stored_fields_take_precedence_over_the_sentence_from_the_command_to_the_snapshot() throws CodecException {
+        ReasonFields fields =
+                ReasonFields.of(PromotionCause.LEASE_EXPIRED).relyingOn(Optional.of(NODE_A), List.of(NODE_C));
+        apply(new ClusterCommand.BeginSwitchover(
+                1,
+                Switchover.Kind.SWITCHOVER,
+                Optional.of(NODE_A),
+                NODE_B,
+                "ops, accepting the loss of slots",
+                false,
+                ReasonFields.NONE.in(state)));
+        apply(new ClusterCommand.ReleaseLease(
+                NODE_A,
+                EPOCH,
+                5,
+                Optional.empty(),
+                Optional.empty(),
+                "reworded",
+                ReasonFields.NONE.with(Flag.DECLARED_DOWN).in(state)));
+        apply(new ClusterCommand.GrantLease(
+                NODE_B,
+                EPOCH.next(),
+                new Evidence.Promises(promises(ACKNOWLEDGED)),
+                "failover to node-b by ops",
+                fields.in(state)));
+        promote(ACKNOWLEDGED);
+
+        assertThat(StateCodec.decode(StateCodec.encode(state))).isEqualTo(state);
+        assertThat(state.primary().map(Promotion::fields)).contains(fields);
+        assertThat(state.lease().flatMap(Lease::predecessor).orElseThrow().wasDeclaredDown())
+                .isTrue();
+        assertThat(state.lastSwitchover().orElseThrow().switchover().fields().flags())
+                .isEmpty();
     }
 
     private void assertAbandoned() throws CodecException {

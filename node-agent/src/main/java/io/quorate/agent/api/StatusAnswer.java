@@ -118,7 +118,8 @@ public final class StatusAnswer {
     public static ClusterHistory.Builder promotions(ClusterState state) {
         ClusterHistory.Builder history = ClusterHistory.newBuilder();
         state.history().forEach(promotion -> {
-            Promotions.add(history, ModelCodec.toProto(promotion));
+            Promotions.add(
+                    history, ModelCodec.toProto(promotion), promotion.fields().cause());
             history.addBeganAsync(state.beganAsync(promotion.epoch()));
         });
         state.replacements()

@@ -17,10 +17,14 @@ import io.quorate.agent.rpc.GrpcResponses;
 import io.quorate.agent.rpc.OperatorCommands;
 import io.quorate.agent.rpc.Refusals;
 import io.quorate.agent.rpc.RequestChecks;
+import io.quorate.common.LegacyText;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.ReasonFields;
+import io.quorate.consensus.model.ReasonFields.Flag;
+import io.quorate.consensus.model.StoredSentences;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.proto.v1.SwitchoverProgress;
 import io.quorate.proto.v1.SwitchoverRequest;
@@ -54,24 +58,31 @@ final class SwitchoverCalls implements AutoCloseable {
 
     void switchover(SwitchoverRequest request, StreamObserver<SwitchoverProgress> reply) {
         Supplier<String> requester = () -> RequestChecks.requestedBy(request.getRequestedBy())
-                + (request.getAcceptSlotLoss() ? SlotProtection.ACCEPTS_LOSS : "");
-        answer(OperatorRule.SWITCHOVER, Switchover.Kind.SWITCHOVER, request.getDryRun(), requester, reply, view -> {
-            Optional<NodeId> target = RequestChecks.target(request.getTo(), view.state());
-            String site = request.getToSite();
-            Set<String> sites = view.state().layout().sites().keySet();
-            if (!site.isEmpty() && (target.isPresent() || !sites.contains(site))) {
-                throw Refusals.invalid("invalid value \"" + site + "\" for --to-site: expected one of the sites "
-                        + sites + ", without --to");
-            }
-            return site.isEmpty()
-                    ? OperationConflicts.checkSwitchover(view, target)
-                    : SwitchoverPreflight.checkSite(view, site);
-        });
+                + (request.getAcceptSlotLoss() ? LegacyText.ACCEPTS_SLOT_LOSS : "");
+        answer(
+                OperatorRule.SWITCHOVER,
+                Switchover.Kind.SWITCHOVER,
+                request.getDryRun(),
+                request.getAcceptSlotLoss(),
+                requester,
+                reply,
+                view -> {
+                    Optional<NodeId> target = RequestChecks.target(request.getTo(), view.state());
+                    String site = request.getToSite();
+                    Set<String> sites = view.state().layout().sites().keySet();
+                    if (!site.isEmpty() && (target.isPresent() || !sites.contains(site))) {
+                        throw Refusals.invalid("invalid value \"" + site
+                                + "\" for --to-site: expected one of the sites " + sites + ", without --to");
+                    }
+                    return site.isEmpty()
+                            ? OperationConflicts.checkSwitchover(view, target)
+                            : SwitchoverPreflight.checkSite(view, site);
+                });
     }
 
     void failover(String to, boolean isDryRun, String requestedBy, StreamObserver<SwitchoverProgress> reply) {
         Supplier<String> requester = () -> RequestChecks.requestedBy(requestedBy);
-        answer(OperatorRule.FAILOVER, Switchover.Kind.FAILOVER, isDryRun, requester, reply, view -> {
+        answer(OperatorRule.FAILOVER, Switchover.Kind.FAILOVER, isDryRun, false, requester, reply, view -> {
             NodeId target = RequestChecks.requiredTarget(to, view.state());
             return FailoverPreflight.check(view, target);
         });
@@ -86,6 +97,7 @@ final class SwitchoverCalls implements AutoCloseable {
             OperatorRule rule,
             Switchover.Kind kind,
             boolean isDryRun,
+            boolean acceptsSlotLoss,
             Supplier<String> requester,
             StreamObserver<SwitchoverProgress> reply,
             Function<ClusterView, Preflight> preflight) {
@@ -104,7 +116,21 @@ final class SwitchoverCalls implements AutoCloseable {
             if (isDryRun) {
                 reportDryRun(ready, view, caller);
             } else {
-                begin(rule, kind, name, ready, view, caller);
+                Optional<ReasonFields> fields = ReasonFields.NONE
+                        .with(Flag.REQUESTED)
+                        .with(Flag.ACCEPTS_SLOT_LOSS, acceptsSlotLoss)
+                        .in(view.state());
+                begin(
+                        rule,
+                        new Switchover(
+                                view.state().lastSwitchoverId() + 1,
+                                kind,
+                                ready.from(),
+                                ready.to(),
+                                name,
+                                StoredSentences.ofSwitchover(fields, name)),
+                        view,
+                        caller);
             }
         } catch (RuntimeException e) {
             GrpcResponses.fail(caller, rule.subject(), e);
@@ -147,14 +173,10 @@ final class SwitchoverCalls implements AutoCloseable {
 
     private void begin(
             OperatorRule rule,
-            Switchover.Kind kind,
-            String requestedBy,
-            Preflight.Ready ready,
+            Switchover switchover,
             ClusterView view,
             ServerCallStreamObserver<SwitchoverProgress> caller) {
         Epoch before = view.state().lastEpoch();
-        Switchover switchover =
-                new Switchover(view.state().lastSwitchoverId() + 1, kind, ready.from(), ready.to(), requestedBy);
         SwitchoverStream stream = new SwitchoverStream(
                 caller,
                 new SwitchoverTracker(switchover, before),
@@ -163,7 +185,9 @@ final class SwitchoverCalls implements AutoCloseable {
                 nanoTime,
                 timing);
         CompletableFuture<ClusterState> unused = commands.runAndRecordRejection(
-                        rule, requestedBy, () -> commands.apply(command(switchover, view.state()), Function.identity()))
+                        rule,
+                        switchover.requestedBy(),
+                        () -> commands.apply(command(switchover, view.state()), Function.identity()))
                 .whenComplete((applied, failure) -> {
                     if (failure != null) {
                         GrpcResponses.fail(caller, rule.subject(), failure);
@@ -181,7 +205,8 @@ final class SwitchoverCalls implements AutoCloseable {
                 switchover.from(),
                 switchover.to(),
                 switchover.requestedBy(),
-                state.pause().blocksLeaseChanges());
+                state.pause().blocksLeaseChanges(),
+                switchover.fields().in(state));
     }
 
     private static Phase accepted(Switchover switchover) {

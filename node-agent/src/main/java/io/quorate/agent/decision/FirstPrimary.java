@@ -6,11 +6,13 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.common.LegacyText;
+import io.quorate.common.PromotionCause;
 import io.quorate.common.Remark;
 import io.quorate.consensus.command.ClusterCommand.GrantLease;
 import io.quorate.consensus.command.Evidence;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.ReasonFields;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -43,7 +45,7 @@ public final class FirstPrimary {
         }
         return nodesWithData.isEmpty()
                 ? chooseByPriority(view, view.promotableExcept(Optional.empty()))
-                : grant(view, nodesWithData.get(0).node(), LegacyText.ADOPTION_REASON);
+                : grant(view, nodesWithData.get(0).node(), PromotionCause.ADOPTION, LegacyText.ADOPTION_REASON);
     }
 
     /**
@@ -78,17 +80,21 @@ public final class FirstPrimary {
                         .flatMap(NodeStatus::notElectable)
                         .isEmpty())
                 .min(Comparator.comparingInt(Member::priority).reversed().thenComparing(Member::id))
-                .flatMap(member -> grant(view, member.id(), LegacyText.BOOTSTRAP_REASON));
+                .flatMap(member -> grant(view, member.id(), PromotionCause.BOOTSTRAP, LegacyText.BOOTSTRAP_REASON));
     }
 
-    private static Optional<ClusterAction> grant(ClusterView view, NodeId node, String why) {
+    private static Optional<ClusterAction> grant(ClusterView view, NodeId node, PromotionCause cause, String why) {
         Optional<Remark> refusal = view.fresh(node).flatMap(NodeStatus::notElectable);
         if (refusal.isPresent()) {
             return Optional.of(new Wait(node + " " + LegacyText.CANNOT_BE_FIRST_PRIMARY
                     + refusal.get().text()));
         }
-        return Optional.of(
-                new Propose(new GrantLease(node, view.state().lastEpoch().next(), new Evidence.FirstPrimary(), why)));
+        return Optional.of(new Propose(new GrantLease(
+                node,
+                view.state().lastEpoch().next(),
+                new Evidence.FirstPrimary(),
+                why,
+                ReasonFields.of(cause).in(view.state()))));
     }
 
     private static String severalHaveData(List<NodeStatus> nodesWithData) {

@@ -5,12 +5,15 @@ import io.quorate.agent.decision.ClusterAction.Propose;
 import io.quorate.agent.decision.ClusterAction.Wait;
 import io.quorate.agent.observation.CoordinatorView;
 import io.quorate.common.LegacyText;
+import io.quorate.common.PromotionCause;
 import io.quorate.consensus.command.ClusterCommand.GrantLease;
 import io.quorate.consensus.command.Evidence;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.command.Promises;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.ReasonFields;
+import io.quorate.consensus.model.ReasonFields.Flag;
 import io.quorate.consensus.model.SyncReplication;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.Vacancy;
@@ -20,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The coordinator's rules that grant the lease when no node holds it and the cluster already has data.
@@ -48,7 +52,8 @@ final class GrantRules {
                             view,
                             chosen.node(),
                             new Evidence.OperatorChoice(request.id(), candidacy.promises()),
-                            reason);
+                            reason,
+                            ReasonFields.of(PromotionCause.FORCED_FAILOVER).with(Flag.REQUESTED));
                 }));
     }
 
@@ -75,7 +80,13 @@ final class GrantRules {
                                     .switchover()
                                     .map(request -> " by " + request.requestedBy())
                                     .orElse("");
-            return Optional.of(grant(view, successor, new Evidence.Promises(List.of(complete.get())), reason));
+            return Optional.of(grant(
+                    view,
+                    successor,
+                    new Evidence.Promises(List.of(complete.get())),
+                    reason,
+                    ReasonFields.of(PromotionCause.SWITCHOVER)
+                            .with(Flag.REQUESTED, vacancy.get().fields().has(Flag.REQUESTED))));
         }
         boolean isGivenUp = view.withoutHolderFor().compareTo(SUCCESSOR_TIMEOUT) > 0;
         return isGivenUp
@@ -110,20 +121,35 @@ final class GrantRules {
             return Optional.empty();
         }
         Candidacy candidacy = Candidacy.of(view.cluster());
-        return Optional.of(granted(
-                candidacy.choice(),
-                best -> grant(
-                        view,
-                        best.node(),
-                        new Evidence.Promises(candidacy.promisesFor(best)),
-                        reason(view, best.node()) + reliance(view.state(), best, candidacy.promisesFor(best)))));
+        return Optional.of(granted(candidacy.choice(), best -> {
+            List<Promise> promises = candidacy.promisesFor(best);
+            Optional<NodeId> reliedOn = reliance(view.state(), best, promises);
+            return grant(
+                    view,
+                    best.node(),
+                    new Evidence.Promises(promises),
+                    reason(view, best.node()),
+                    ofElection(view.state())
+                            .relyingOn(reliedOn, reliedOn.isPresent() ? List.of() : expectedWal(view.state(), best)));
+        }));
+    }
+
+    /** An election counts as requested if it ends a switchover whose target was slow. */
+    private static ReasonFields ofElection(ClusterState state) {
+        return state.vacancy()
+                .map(vacancy -> ReasonFields.of(
+                                vacancy.wasReleasedByHolder()
+                                        ? PromotionCause.LEASE_RELEASED
+                                        : PromotionCause.LEASE_EXPIRED)
+                        .with(Flag.REQUESTED, vacancy.fields().has(Flag.REQUESTED)))
+                .orElse(ReasonFields.of(PromotionCause.NO_LEASE_HOLDER));
     }
 
     /**
-     * Returns a note for the grant reason if the election of another node is safe only as long as the last primary has
+     * Returns the last primary if the election of another node is safe only as long as that primary has
      * lost no WAL. See {@link LostWal#lossyPromotion}.
      */
-    private static String reliance(ClusterState state, Promise winner, List<Promise> promises) {
+    private static Optional<NodeId> reliance(ClusterState state, Promise winner, List<Promise> promises) {
         boolean isCounted = !state.activeSettings().isAsync()
                 && state.vacancy().filter(Vacancy::positionIsFinal).isEmpty();
         return state.sync()
@@ -139,23 +165,21 @@ final class GrantRules {
                         state,
                         promises.stream()
                                 .filter(promise -> !promise.node().equals(last))
-                                .toList()))
-                .map(last -> LegacyText.reliedOnPromise(last.name()))
-                .orElseGet(() -> expectedWal(state, winner));
+                                .toList()));
     }
 
     /**
-     * Returns a note for the grant reason if an unreported promotion may have relied on the last primary. It names the
+     * If an unreported promotion may have relied on the last primary, returns the
      * standbys that can be ahead of the winner only if WAL was lost. That is so if the winner followed the primary through
      * a restart in place, or if the previous election needed the promise of either the primary or every standby.
      */
-    static String expectedWal(ClusterState state, Promise winner) {
+    static List<NodeId> expectedWal(ClusterState state, Promise winner) {
         WalHistory history = state.walHistory();
         Optional<SyncReplication> last = state.sync()
                 .filter(sync -> !sync.holder().equals(winner.node()))
                 .filter(sync -> history.newest().map(history::epochOf).equals(Optional.of(sync.epoch())));
         if (last.isEmpty() || state.activeSettings().isAsync()) {
-            return "";
+            return List.of();
         }
         SyncReplication sync = last.get();
         Timeline timeline = winner.position().timeline();
@@ -170,8 +194,7 @@ final class GrantRules {
                 || (isRepeated && sync.promises() == sync.members().size());
         return sync.members().keySet().stream()
                 .filter(node -> isExpected && !node.equals(winner.node()))
-                .map(node -> LegacyText.expectsAllWal(node.name()))
-                .collect(Collectors.joining());
+                .toList();
     }
 
     private static ClusterAction granted(Choice choice, Function<Promise, ClusterAction> granting) {
@@ -206,7 +229,12 @@ final class GrantRules {
         return view.state().lease().isEmpty() && view.state().systemIdentifier().isPresent();
     }
 
-    private static ClusterAction grant(CoordinatorView view, NodeId to, Evidence evidence, String reason) {
-        return new Propose(new GrantLease(to, view.state().lastEpoch().next(), evidence, reason));
+    static ClusterAction grant(CoordinatorView view, NodeId to, Evidence evidence, String reason, ReasonFields fields) {
+        String reliance = Stream.concat(
+                        fields.expectsAllWalOf().stream().map(NodeId::name).map(LegacyText::expectsAllWal),
+                        fields.reliedOn().stream().map(NodeId::name).map(LegacyText::reliedOnPromise))
+                .collect(Collectors.joining());
+        return new Propose(new GrantLease(
+                to, view.state().lastEpoch().next(), evidence, reason + reliance, fields.in(view.state())));
     }
 }

@@ -3,7 +3,6 @@ package io.quorate.agent.decision;
 import io.quorate.agent.observation.FlushedWal;
 import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.ServerObservation;
-import io.quorate.common.LegacyText;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.PromotionCause;
 import io.quorate.common.Remark;
@@ -12,6 +11,7 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.ReasonFields;
 import io.quorate.consensus.model.ReservedTimeline;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalHistory;
@@ -77,7 +77,7 @@ public final class LostWal {
     public static boolean isAccepted(NodeView view) {
         return view.state()
                 .lease()
-                .filter(lease -> isForced(lease.reason())
+                .filter(lease -> isForced(lease.fields())
                         && lease.incarnation().equals(view.server().incarnation()))
                 .isPresent();
     }
@@ -145,16 +145,12 @@ public final class LostWal {
         return history.promotionTo(timeline)
                 .filter(writer -> !writer.holder().equals(view.self()))
                 .flatMap(writer -> history.promotionFrom(timeline)
-                        .filter(next -> !isForced(next.reason())
+                        .filter(next -> !isForced(next.fields())
                                 && next.epoch().recovery() == writer.epoch().recovery())
                         .filter(next -> !isAsyncSince(state, next.epoch()))
                         .filter(next -> next.holder().equals(writer.holder())
-                                || next.reason()
-                                        .contains(LegacyText.expectsAllWal(
-                                                view.self().name()))
-                                || next.reason()
-                                        .endsWith(LegacyText.reliedOnPromise(
-                                                writer.holder().name()))));
+                                || next.fields().expectsAllWalOf().contains(view.self())
+                                || next.fields().reliedOn().equals(Optional.of(writer.holder()))));
     }
 
     /**
@@ -193,7 +189,7 @@ public final class LostWal {
                 && state.policies().asyncSwitches().stream().allMatch(each -> each.compareTo(epoch) < 0);
     }
 
-    private static boolean isForced(String reason) {
-        return LegacyText.promotionCause(reason) == PromotionCause.FORCED_FAILOVER;
+    private static boolean isForced(ReasonFields fields) {
+        return fields.cause() == PromotionCause.FORCED_FAILOVER;
     }
 }

@@ -5,7 +5,7 @@ import io.quorate.agent.decision.ClusterAction.Wait;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.CoordinatorView;
 import io.quorate.agent.observation.SeenStatus;
-import io.quorate.consensus.command.ClusterCommand;
+import io.quorate.common.PromotionCause;
 import io.quorate.consensus.command.DoubtLease;
 import io.quorate.consensus.command.EagerFormat;
 import io.quorate.consensus.command.Evidence;
@@ -16,6 +16,7 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.ReasonFields;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -127,12 +128,13 @@ final class SuspicionRules {
             return Optional.of(new Wait("waiting for election promises, or for the lease holder's next renewal"));
         }
         Lease lease = view.state().lease().orElseThrow();
-        return Optional.of(new Propose(new ClusterCommand.GrantLease(
+        return Optional.of(GrantRules.grant(
+                view,
                 best.get().node(),
-                lease.epoch().next(),
                 new Evidence.Promises(candidacy.promisesFor(best.get())),
-                "the primary " + lease.holder() + " was suspected of having failed"
-                        + GrantRules.expectedWal(view.state(), best.get()))));
+                "the primary " + lease.holder() + " was suspected of having failed",
+                ReasonFields.of(PromotionCause.LEASE_EXPIRED)
+                        .relyingOn(Optional.empty(), GrantRules.expectedWal(view.state(), best.get()))));
     }
 
     /** Returns the facts behind a suspicion, or behind a grant during a suspicion, for the event log. */

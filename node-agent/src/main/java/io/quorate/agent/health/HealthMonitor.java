@@ -10,11 +10,13 @@ import io.quorate.agent.observation.HealthIssue;
 import io.quorate.agent.os.PeriodicTask;
 import io.quorate.agent.postgres.monitor.ServerHealth;
 import io.quorate.common.EventCode;
+import io.quorate.common.LegacyText;
 import io.quorate.consensus.command.ClusterCommand.BeginSwitchover;
 import io.quorate.consensus.log.ProposalOutcome;
 import io.quorate.consensus.log.Proposals;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.ReasonFields;
 import io.quorate.consensus.model.Switchover;
 import java.time.Duration;
 import java.util.List;
@@ -52,9 +54,12 @@ public final class HealthMonitor implements AutoCloseable {
     private final Optional<ServerHealth> server;
     private Set<HealthCondition> logged = Set.of();
     private final AutomaticSwitchover fullDisk = new AutomaticSwitchover(
-            EventCode.DISK_SWITCHOVER, Failback.FOR_FULL_DISK, "the primary is out of disk space", BETWEEN_SWITCHOVERS);
+            EventCode.DISK_SWITCHOVER,
+            LegacyText.FOR_FULL_DISK,
+            "the primary is out of disk space",
+            BETWEEN_SWITCHOVERS);
     private final AutomaticSwitchover failback = new AutomaticSwitchover(
-            EventCode.FAILBACK, Failback.FOR_FAILBACK, "the preferred site is ready again", BETWEEN_FAILBACKS);
+            EventCode.FAILBACK, LegacyText.FOR_FAILBACK, "the preferred site is ready again", BETWEEN_FAILBACKS);
 
     /**
      * Creates the monitor without starting it.
@@ -145,7 +150,9 @@ public final class HealthMonitor implements AutoCloseable {
                     Switchover.Kind.SWITCHOVER,
                     Optional.of(self),
                     target.get(),
-                    self + label);
+                    self + label,
+                    false,
+                    ReasonFields.NONE.in(state));
             ProposalOutcome outcome = proposals.propose(command, PROPOSAL).join();
             earliest = now + (outcome.isApplied() ? interval : BEFORE_SWITCHOVER).toNanos();
             String what = "requested a switchover to " + target.get() + ", because " + reason;

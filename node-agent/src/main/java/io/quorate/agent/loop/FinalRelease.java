@@ -3,9 +3,12 @@ package io.quorate.agent.loop;
 import io.quorate.consensus.command.ClusterCommand.ReleaseLease;
 import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.log.ProposalOutcome;
+import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.ReasonFields;
+import io.quorate.consensus.model.ReasonFields.Flag;
 import io.quorate.consensus.model.WalPosition;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -53,14 +56,25 @@ final class FinalRelease {
 
     /** Proposes the release once, or returns empty if this node no longer holds the lease. */
     private Optional<ProposalOutcome> sendOnce(Optional<WalPosition> end, Optional<NodeId> to, String why) {
-        Optional<Lease> lease = parts.log().applied().state().lease();
+        ClusterState state = parts.log().applied().state();
+        Optional<Lease> lease = state.lease();
         if (lease.isEmpty() || !lease.get().isHeldBy(parts.self(), epoch)) {
             return Optional.empty();
         }
+        boolean isRequested = state.switchover()
+                .filter(pending ->
+                        to.equals(Optional.of(pending.to())) && pending.fields().has(Flag.REQUESTED))
+                .isPresent();
         // From here on, the server must not be started as writable until the outcome is known.
         parts.clock().end(epoch);
-        ProposalOutcome outcome = proposals.propose(
-                new ReleaseLease(parts.self(), epoch, lease.get().renewals(), end, to, why));
+        ProposalOutcome outcome = proposals.propose(new ReleaseLease(
+                parts.self(),
+                epoch,
+                lease.get().renewals(),
+                end,
+                to,
+                why,
+                ReasonFields.NONE.with(Flag.REQUESTED, isRequested).in(state)));
         LOG.atInfo()
                 .addKeyValue("node", parts.self())
                 .addKeyValue("epoch", epoch)

@@ -22,6 +22,7 @@ import io.quorate.consensus.command.ClusterCommand.EndSwitchover;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.ReasonFields.Flag;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
@@ -183,7 +184,7 @@ final class HandOverOperation {
 
     /** Postpones the switchover while it would lose a protected replication slot. */
     private Optional<ActionResult<Outcome>> awaitSlotCopies() {
-        boolean acceptsLoss = switchover.requestedBy().endsWith(SlotProtection.ACCEPTS_LOSS);
+        boolean acceptsLoss = switchover.fields().has(Flag.ACCEPTS_SLOT_LOSS);
         if (!limits.awaitsSlots() || (acceptsLoss && !mayPostpone) || SlotProtection.isUrgent(cluster())) {
             return Optional.empty();
         }

@@ -30,6 +30,8 @@ import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PauseState;
+import io.quorate.consensus.model.ReasonFields;
+import io.quorate.consensus.model.ReasonFields.Flag;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.SyncSet;
 import io.quorate.consensus.model.Timeline;
@@ -219,8 +221,16 @@ final class NodeActions {
         String reason = memory.failure().map(Remark::text).orElse(why);
         Optional<NodeId> successor =
                 Optional.of(parts.self()).filter(self -> view.state().pause().isStopped());
-        ReleaseLease command =
-                new ReleaseLease(parts.self(), lease.epoch(), lease.renewals(), Optional.empty(), successor, reason);
+        ReleaseLease command = new ReleaseLease(
+                parts.self(),
+                lease.epoch(),
+                lease.renewals(),
+                Optional.empty(),
+                successor,
+                reason,
+                ReasonFields.NONE
+                        .with(Flag.OPERATION_FAILED, memory.failure().isPresent())
+                        .in(view.state()));
         wake.onCompletion(parts.proposals().propose(command, RELEASE), outcome -> {
             LOG.atInfo()
                     .addKeyValue("node", parts.self())

@@ -2,7 +2,6 @@ package io.quorate.agent.loop;
 
 import io.quorate.agent.decision.CatchUpTime;
 import io.quorate.agent.decision.Wording;
-import io.quorate.agent.decision.operator.Failback;
 import io.quorate.agent.decision.operator.Preflight;
 import io.quorate.agent.decision.operator.SwitchoverPreflight;
 import io.quorate.agent.loop.HandOverOperation.Limits;
@@ -15,6 +14,7 @@ import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.StopLimit;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.common.LegacyText;
 import io.quorate.common.Operation;
 import io.quorate.common.OperationCode;
 import io.quorate.consensus.command.ClusterCommand.BeginSwitchover;
@@ -24,6 +24,8 @@ import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PauseState;
 import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.ReasonFields;
+import io.quorate.consensus.model.StoredSentences;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
@@ -206,11 +208,18 @@ final class StopOperation {
                 Switchover.Kind.SWITCHOVER,
                 Optional.of(parts.self()),
                 ((Preflight.Ready) checked).to(),
-                Failback.FOR_NODE_STOP);
+                LegacyText.FOR_NODE_STOP,
+                StoredSentences.ofSwitchover(ReasonFields.NONE.in(cluster.state()), LegacyText.FOR_NODE_STOP));
         BlockingProposals quickProposals =
                 new BlockingProposals(parts.proposals(), parts.log(), parts.threads(), PROPOSAL_TIMEOUT);
-        ProposalOutcome outcome = quickProposals.propose(
-                new BeginSwitchover(next.id(), next.kind(), next.from(), next.to(), next.requestedBy()));
+        ProposalOutcome outcome = quickProposals.propose(new BeginSwitchover(
+                next.id(),
+                next.kind(),
+                next.from(),
+                next.to(),
+                next.requestedBy(),
+                false,
+                ReasonFields.NONE.in(cluster.state())));
         if (!outcome.isApplied()) {
             request.report("could not switch over to " + next.to() + ": the request was not applied to the Raft log: "
                     + outcome);

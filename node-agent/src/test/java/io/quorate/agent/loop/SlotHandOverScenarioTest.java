@@ -2,10 +2,10 @@ package io.quorate.agent.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.decision.operator.SlotProtection;
 import io.quorate.agent.observation.SlotReport;
 import io.quorate.agent.observation.SlotReport.Slot;
 import io.quorate.agent.observation.SlotReport.Status;
+import io.quorate.common.LegacyText;
 import io.quorate.consensus.command.ClusterCommand.BeginSwitchover;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Switchover;
@@ -65,7 +65,7 @@ class SlotHandOverScenarioTest {
 
     @Test
     void an_accepted_loss_still_waits_and_then_switches_over() {
-        begin("alice" + SlotProtection.ACCEPTS_LOSS);
+        begin("alice" + LegacyText.ACCEPTS_SLOT_LOSS);
         cluster.pass(Duration.ofSeconds(10));
         assertThat(cluster.isServedIn(1)).isTrue();
 

@@ -10,9 +10,8 @@ public final class Promotions {
     private Promotions() {}
 
     /** Appends a stored promotion and the code of its cause. */
-    public static void add(ClusterHistory.Builder history, Promotion promotion) {
-        history.addPromotions(promotion)
-                .addReasonCodes(LegacyText.promotionCause(promotion.getReason()).code());
+    public static void add(ClusterHistory.Builder history, Promotion promotion, PromotionCause cause) {
+        history.addPromotions(promotion).addReasonCodes(cause.code());
     }
 
     /** Returns the cause of the promotion at the given index. If an older agent sent no codes, parses the reason. */

@@ -16,6 +16,7 @@ import io.quorate.common.Remark;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.ReasonFields.Flag;
 import io.quorate.consensus.model.Vacancy;
 import java.time.Duration;
 import java.util.List;
@@ -226,7 +227,7 @@ final class ClusterProblems {
         return " since " + vacancy.lastHolder() + (vacancy.released() ? " released" : " stopped renewing")
                 + " the lease of epoch "
                 + vacancy.epoch()
-                + (LegacyText.isOperationFailure(vacancy.reason()) ? " (" + vacancy.reason() + ")" : "");
+                + (vacancy.fields().has(Flag.OPERATION_FAILED) ? " (" + vacancy.reason() + ")" : "");
     }
 
     private static Stream<Finding> paused(ClusterView view, AnswerSource source) {

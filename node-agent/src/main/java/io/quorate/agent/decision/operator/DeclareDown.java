@@ -10,6 +10,8 @@ import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PauseState;
+import io.quorate.consensus.model.ReasonFields;
+import io.quorate.consensus.model.ReasonFields.Flag;
 import io.quorate.consensus.model.Vacancy;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,7 +82,8 @@ public record DeclareDown(ClusterView view, NodeId node, Epoch epoch) {
                 view.state().lease().orElseThrow().renewals(),
                 Optional.empty(),
                 Optional.empty(),
-                Vacancy.declaredDownReason(requestedBy)));
+                Vacancy.declaredDownReason(requestedBy),
+                ReasonFields.NONE.with(Flag.DECLARED_DOWN).in(view.state())));
         return commands;
     }
 

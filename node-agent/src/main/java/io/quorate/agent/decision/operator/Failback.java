@@ -2,20 +2,15 @@ package io.quorate.agent.decision.operator;
 
 import io.quorate.agent.decision.CatchUpTime;
 import io.quorate.agent.observation.ClusterView;
-import io.quorate.common.LegacyText;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.ReasonFields.Flag;
 import io.quorate.consensus.model.SitePolicy;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** Chooses the standby in the preferred site to which the primary returns after an automatic failover. */
 public final class Failback {
-    // The history stores these texts as part of the requester when an agent, not an operator, has chosen the primary.
-    public static final String FOR_FAILBACK = " (failback)";
-    public static final String FOR_FULL_DISK = " (out of disk space)";
-    public static final String FOR_NODE_STOP = "quorate-agent stop";
 
     private Failback() {}
 
@@ -44,19 +39,8 @@ public final class Failback {
             wasRequested = !state.layout()
                             .isInSite(
                                     promotion.holder(), state.settings().sites().preferredSite())
-                    && (wasRequested || isRequested(promotion.reason()));
+                    && (wasRequested || promotion.fields().has(Flag.REQUESTED));
         }
         return wasRequested;
-    }
-
-    private static boolean isRequested(String reason) {
-        boolean isAgents = Stream.of(FOR_FAILBACK, FOR_FULL_DISK, FOR_NODE_STOP).anyMatch(reason::contains);
-        return switch (LegacyText.promotionCause(reason)) {
-            case FORCED_FAILOVER, RESTORE, UNKNOWN -> true;
-            case SWITCHOVER -> !isAgents;
-            // A switchover whose target is slow ends with an ordinary election.
-            case LEASE_RELEASED -> !isAgents && reason.contains(LegacyText.RELEASED_FOR_SWITCHOVER);
-            case BOOTSTRAP, ADOPTION, LEASE_EXPIRED, NO_LEASE_HOLDER, RESTART -> false;
-        };
     }
 }

@@ -302,8 +302,7 @@ final class MemberProblems {
         return view.state().recovery() > 0
                 || view.state().isFollowing()
                 || view.state().history().stream()
-                        .anyMatch(promotion ->
-                                LegacyText.promotionCause(promotion.reason()) == PromotionCause.FORCED_FAILOVER);
+                        .anyMatch(promotion -> promotion.fields().cause() == PromotionCause.FORCED_FAILOVER);
     }
 
     private static Stream<Finding> when(boolean isTrue, Member member, ProblemCode code, String what) {

@@ -24,8 +24,6 @@ import java.util.stream.Stream;
  * side effects.
  */
 public final class SlotProtection {
-    /** Ends the requester of a switchover that may lose slots. The Raft log has no field for that choice. */
-    public static final String ACCEPTS_LOSS = ", accepting the loss of slots";
 
     private static final String NOT_CHECKED = "the node has not checked its copy yet";
 
