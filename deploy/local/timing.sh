@@ -51,7 +51,8 @@ note_modules() {
 
 # Succeeds if a test report that was written after this time, in seconds since 1970, contains a failure.
 has_failed_tests() {
-    [[ $(find "$project_root" -ignore_readdir_race -path '*/target/*-reports/TEST-*.xml' -newermt "@$1" \
+    # The style checks run no tests, and the reports then belong to the part that runs beside them.
+    [[ ${QUORATE_LOCAL_STYLE-} != here && $(find "$project_root" -ignore_readdir_race -path '*/target/*-reports/TEST-*.xml' -newermt "@$1" \
         -exec grep -lE '^ *<(failure|error)[ />]' {} +) ]]
 }
 
