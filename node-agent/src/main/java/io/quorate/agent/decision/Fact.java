@@ -47,6 +47,10 @@ public enum Fact {
             Scope.ENDING_HOLDER,
             "the cluster is being demoted to a standby cluster, and a source host can take over",
             (view, sync) -> view.state().isDemotionReady()),
+    HISTORY_REJECTED(
+            Scope.ENDING_HOLDER,
+            "a failover is pending to a node that keeps commits which this primary lacks",
+            (view, sync) -> LastCopy.isChosenElsewhere(view)),
     RELEASED(
             Scope.ENDED_CLUSTER,
             "the cluster has been detached",

@@ -50,6 +50,13 @@ final class HolderRules {
                     facts -> facts.standing() == Standing.MINE_SAFE && facts.isPrimary() && facts.is(Fact.DEMOTING),
                     NodeAction.SHUT_DOWN),
             new NodeRule(
+                    "N86",
+                    "an operator has chosen the history of a node that keeps lost commits: shut down PostgreSQL cleanly, and release the lease",
+                    facts -> facts.standing() == Standing.MINE_SAFE
+                            && facts.isPrimary()
+                            && facts.is(Fact.HISTORY_REJECTED),
+                    NodeAction.SHUT_DOWN),
+            new NodeRule(
                     "N35",
                     "an operator requested a switchover: run a checkpoint, stop PostgreSQL, and release the lease to the target standby",
                     facts -> facts.hasUsableLease() && facts.isPrimary() && facts.is(Fact.HANDOVER_ASKED),

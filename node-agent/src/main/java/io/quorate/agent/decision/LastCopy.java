@@ -5,6 +5,7 @@ import io.quorate.agent.observation.NodeView;
 import io.quorate.consensus.model.AcknowledgedWal;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.Timeline;
 import java.util.Optional;
 
@@ -34,6 +35,17 @@ public final class LastCopy {
                                         .filter(own.position().lsn()::isAfter)
                                         .isPresent()
                                 && !own.isAbandonedIn(view.state())));
+    }
+
+    /** Returns true if an operator has chosen the history of another node that refuses its rewind. */
+    public static boolean isChosenElsewhere(NodeView view) {
+        return view.state()
+                .switchover()
+                .filter(pending -> pending.kind() == Switchover.Kind.FAILOVER
+                        && !pending.to().equals(view.self()))
+                .map(pending -> view.others().get(pending.to()))
+                .filter(seen -> seen.isFresh() && seen.status().isRewindRefused())
+                .isPresent();
     }
 
     /** Returns true if this node has made its foreign history the cluster's, but nothing has been acknowledged since. */

@@ -106,7 +106,7 @@ final class StopActions {
         }
     }
 
-    /** Shuts the server down for a stop or a demotion of the whole cluster. The agent keeps running. */
+    /** Shuts the server down for a stop or a demotion of the whole cluster, or for a failover. The agent keeps running. */
     boolean shutDownWithCluster(NodeView view) {
         Consumer<Operation> phase = current -> wake.post(() -> memory.describeOperation(current));
         Consumer<String> report = what -> parts.journal()

@@ -107,7 +107,8 @@ final class FactSpace {
             }
             visitStopping(renewals, visitor);
             visitDetaching(renewals, visitor);
-            visitDemoting(renewals, visitor);
+            visitShutdown(Fact.DEMOTING, renewals, visitor);
+            visitShutdown(Fact.HISTORY_REJECTED, renewals, visitor);
             visitEager(visitor);
             visitCrashed(renewals, visitor);
             visitPort(visitor);
@@ -242,11 +243,10 @@ final class FactSpace {
             }
         }
 
-        /** Visits a cluster that is being demoted to a standby cluster. */
-        private void visitDemoting(List<Renewal> renewals, Consumer<NodeFacts> visitor) {
-            FactSet demoting =
-                    FactSet.of(Fact.DEMOTING, Fact.FENCE_STANDS).with(Fact.PAUSED, standing == Standing.MINE_PAUSED);
-            for (FactSet facts : List.of(demoting, demoting.with(Fact.PROMOTION_RECORDED, standing.isMine()))) {
+        /** Visits a cluster whose primary an operator wants to shut down. */
+        private void visitShutdown(Fact cause, List<Renewal> renewals, Consumer<NodeFacts> visitor) {
+            FactSet asked = FactSet.of(cause, Fact.FENCE_STANDS).with(Fact.PAUSED, standing == Standing.MINE_PAUSED);
+            for (FactSet facts : List.of(asked, asked.with(Fact.PROMOTION_RECORDED, standing.isMine()))) {
                 renewals.forEach(renewal -> visitor.accept(with(renewal, Receiver.CUT, Lineage.NOT_TOLD, facts)));
             }
         }

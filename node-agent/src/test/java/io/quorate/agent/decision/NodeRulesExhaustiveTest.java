@@ -165,6 +165,7 @@ class NodeRulesExhaustiveTest {
     void a_standby_is_shut_down_with_the_cluster_only_when_no_node_holds_the_lease() {
         everywhere((facts, action) -> action != NodeAction.SHUT_DOWN
                 || facts.is(Fact.DEMOTING)
+                || facts.is(Fact.HISTORY_REJECTED)
                 || facts.standing() == Standing.MINE_PAUSED
                 || facts.standing() == Standing.VACANT);
     }
@@ -172,7 +173,7 @@ class NodeRulesExhaustiveTest {
     @Test
     void a_demotion_shuts_down_only_a_recorded_primary_with_a_safe_lease() {
         everywhere((facts, action) -> action != NodeAction.SHUT_DOWN
-                || !facts.is(Fact.DEMOTING)
+                || !(facts.is(Fact.DEMOTING) || facts.is(Fact.HISTORY_REJECTED))
                 || (facts.standing() == Standing.MINE_SAFE && facts.isPrimary() && facts.is(Fact.PROMOTION_RECORDED)));
     }
 
