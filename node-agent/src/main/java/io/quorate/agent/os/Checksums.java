@@ -17,11 +17,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the CRC-32C of a state file, followed by a copy of its content if that fits, in an extended attribute.
+ * Keeps the CRC-32C of a state file, followed by its inode number and a copy of its content if that fits, in an extended attribute.
  *
  * <p>The attribute belongs to the inode, so one fsync and one rename store it together with the content. Earlier
  * versions do not see it, and remove it whenever they replace the file. A file without the attribute is checked only by
- * its parser.
+ * its parser. The copy is valid only on its own inode, because the attribute of a copied file may be older than the content.
  */
 public final class Checksums {
     private static final Logger LOG = LoggerFactory.getLogger(Checksums.class);
@@ -34,6 +34,8 @@ public final class Checksums {
 
     /** The largest attribute. On ext4, all attributes of a file share one block, which usually has 4 kB. */
     private static final int MAX_BYTES = 3800;
+
+    private static final int HEADER_BYTES = Integer.BYTES + Long.BYTES;
 
     /** The files whose absence has a meaning, so that a damaged one must stay. */
     private static final Set<String> REQUIRED = Set.of(
@@ -49,7 +51,6 @@ public final class Checksums {
             "original_command_line.txt",
             "original_config_file.txt",
             "rebuild.txt",
-            "recovery-order",
             "released",
             "restore.pending",
             "restore.progress",
@@ -84,7 +85,8 @@ public final class Checksums {
             "slots.txt",
             "slots_dropped_after_epoch.txt",
             "system_identifier",
-            "tls.passed-over.conf");
+            "tls.passed-over.conf",
+            "unfinished.incarnation");
 
     /** The names of the files that have a checksum. */
     public static final Set<String> NAMES =
@@ -113,14 +115,13 @@ public final class Checksums {
         byte[] content = Files.readAllBytes(file);
         byte[] attribute = get(file, ATTRIBUTE);
         recordExistence(file);
-        if (attribute.length == 0) {
-            attach(file, file, content);
+        Optional<byte[]> copy = copyIn(attribute, file);
+        if (attribute.length == 0 || matches(attribute, content)) {
+            if (copy.isEmpty()) {
+                attach(file, file, content);
+            }
             return;
         }
-        if (matches(attribute, content)) {
-            return;
-        }
-        Optional<byte[]> copy = copyIn(attribute);
         if (copy.isPresent()) {
             // A write in place keeps the owner, the mode and the attribute, so the next start can repeat it.
             Files.write(file, copy.get(), StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.SYNC);
@@ -144,16 +145,17 @@ public final class Checksums {
                 return Optional.of(content);
             }
         }
-        return copyIn(attribute);
+        return copyIn(attribute, file);
     }
 
     /** Attaches the checksum to {@code next}, which is about to become {@code file}, if that file needs one. */
-    static void attach(Path file, Path next, byte[] content) {
+    static void attach(Path file, Path next, byte[] content) throws IOException {
         if (!NAMES.contains(nameOf(file))) {
             return;
         }
-        byte[] withCopy = ByteBuffer.allocate(Integer.BYTES + content.length)
+        byte[] withCopy = ByteBuffer.allocate(HEADER_BYTES + content.length)
                 .putInt(checksum(content))
+                .putLong(inode(next))
                 .put(content)
                 .array();
         // A damaged promise is always treated as unknown. The checksum alone also fits into the inode on a full disk.
@@ -179,10 +181,14 @@ public final class Checksums {
         return set(directory.resolve("."), ATTRIBUTE, new byte[] {1});
     }
 
-    private static Optional<byte[]> copyIn(byte[] attribute) {
-        return attribute.length < Integer.BYTES
+    private static long inode(Path file) throws IOException {
+        return (Long) Files.getAttribute(file, "unix:ino", LinkOption.NOFOLLOW_LINKS);
+    }
+
+    private static Optional<byte[]> copyIn(byte[] attribute, Path file) throws IOException {
+        return attribute.length < HEADER_BYTES || ByteBuffer.wrap(attribute).getLong(Integer.BYTES) != inode(file)
                 ? Optional.empty()
-                : Optional.of(Arrays.copyOfRange(attribute, Integer.BYTES, attribute.length))
+                : Optional.of(Arrays.copyOfRange(attribute, HEADER_BYTES, attribute.length))
                         .filter(copy -> matches(attribute, copy));
     }
 

@@ -50,14 +50,14 @@ class ChecksumsTest {
     @Test
     void a_damaged_file_without_a_copy_is_deleted_only_if_that_is_safe() throws IOException {
         Path settings = write("settings.conf", TEXT.repeat(1000));
-        Path order = write("recovery-order", TEXT.repeat(1000));
+        Path adopted = write("adopted.settings", TEXT.repeat(1000));
         FileFault.FLIPPED_BIT.applyTo(settings);
-        FileFault.FLIPPED_BIT.applyTo(order);
+        FileFault.FLIPPED_BIT.applyTo(adopted);
 
         Checksums.repairIn(directory);
 
         assertThat(settings).doesNotExist();
-        assertThatThrownBy(() -> StateFile.failIfDamaged(order, UTF_8, text -> text))
+        assertThatThrownBy(() -> StateFile.failIfDamaged(adopted, UTF_8, text -> text))
                 .isInstanceOf(DamagedFileException.class);
     }
 
@@ -116,6 +116,24 @@ class ChecksumsTest {
                 .filteredOn(name -> !Checksums.NAMES.contains(name) && !listed.contains(name))
                 .as("the names to add to Checksums or to " + exempt)
                 .isEmpty();
+    }
+
+    @Test
+    void a_copy_that_was_taken_from_another_file_never_restores_older_content() throws IOException {
+        Path moved = Files.createDirectory(directory.resolve("moved"));
+        Path updated = Files.copy(
+                write("upgrade", "making 18\n"), moved.resolve("upgrade"), StandardCopyOption.COPY_ATTRIBUTES);
+        Path unchanged = Files.copy(
+                write("incarnation", TEXT), moved.resolve("incarnation"), StandardCopyOption.COPY_ATTRIBUTES);
+        // The second pass of the move overwrites the file in place, and transfers no attributes.
+        Files.writeString(updated, "made 18\n");
+
+        Checksums.repairIn(moved);
+
+        assertThat(updated).hasContent("made 18");
+        assertThat(StateFile.text(updated, UTF_8)).isEmpty();
+        FileFault.ZEROED.applyTo(unchanged);
+        assertThat(StateFile.text(unchanged, UTF_8)).contains(TEXT);
     }
 
     private Path write(String name, String text) throws IOException {
