@@ -5,7 +5,9 @@ import io.quorate.agent.os.StateFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -47,12 +49,22 @@ public final class UnfinishedRejoin {
     }
 
     private final Path marker;
+    private final Path incarnation;
+
+    /**
+     * Reveals the loss of the marker. This file names the operation and the incarnation record of the data that it changes.
+     * Earlier versions do not delete it, but they replace or remove that record when they finish, which voids the file.
+     */
+    private final Path affected;
+
     private final DurableFiles writer;
     private final Hook hook;
     private volatile Optional<String> resumeState;
 
     public UnfinishedRejoin(ServerFiles files, DurableFiles writer, Hook hook) {
         this.marker = files.unfinished();
+        this.incarnation = files.incarnation();
+        this.affected = files.state().resolve("unfinished.incarnation");
         this.writer = writer;
         this.hook = hook;
         this.resumeState = readResumeState(marker);
@@ -79,7 +91,7 @@ public final class UnfinishedRejoin {
     /** Returns the name of the unfinished operation, or empty if there is none. */
     public Optional<String> operation() throws IOException {
         return Files.notExists(marker)
-                ? Optional.empty()
+                ? operationOnThisIncarnation()
                 : Optional.of(StateFile.text(marker, StandardCharsets.UTF_8)
                         .orElse("")
                         .lines()
@@ -87,8 +99,28 @@ public final class UnfinishedRejoin {
                         .orElse(""));
     }
 
+    private Optional<String> operationOnThisIncarnation() throws IOException {
+        List<String> lines = textOf(affected).lines().toList();
+        return lines.size() == 2 && lines.get(1).equals(textOf(incarnation).strip())
+                ? Optional.of(lines.get(0))
+                : Optional.empty();
+    }
+
+    private static String textOf(Path file) throws IOException {
+        try {
+            return StateFile.ignoreIfDamaged(file, StandardCharsets.UTF_8, Optional::of)
+                    .orElse("");
+        } catch (NoSuchFileException justDeleted) {
+            return "";
+        }
+    }
+
     public boolean isUnderWay() {
-        return Files.exists(marker);
+        try {
+            return Files.exists(marker) || operationOnThisIncarnation().isPresent();
+        } catch (IOException unknown) {
+            return Files.exists(affected);
+        }
     }
 
     /** Sets the marker. Must be called before the first change to the data directory. */
@@ -107,6 +139,7 @@ public final class UnfinishedRejoin {
      * so nothing is resumed.
      */
     public void record(String operation, Optional<String> state) throws IOException {
+        boolean isRepeated = isUnderWay() && textOf(affected).startsWith(operation + "\n");
         try {
             writer.write(
                     marker, operation + "\n" + state.map(line -> line + "\n").orElse(""));
@@ -114,6 +147,10 @@ public final class UnfinishedRejoin {
         } catch (IOException e) {
             resumeState = Optional.empty();
             throw e;
+        }
+        // An earlier attempt may already have recorded the incarnation of the finished data.
+        if (!isRepeated) {
+            writer.write(affected, operation + "\n" + textOf(incarnation));
         }
     }
 
@@ -124,6 +161,7 @@ public final class UnfinishedRejoin {
     /** Removes the marker. Must be called after the last change to the data directory. */
     public void end() throws IOException {
         resumeState = Optional.empty();
+        writer.delete(affected);
         writer.delete(marker);
     }
 }

@@ -248,6 +248,42 @@ class DataIncarnationTest {
         assertThat(problems.all()).isEmpty();
     }
 
+    @Test
+    void the_data_stays_unfinished_if_the_marker_is_lost() throws Exception {
+        String id = incarnation.read().orElseThrow();
+        rejoinOfRestartedAgent().begin("rewind", Optional.of("copying"));
+
+        Files.delete(files.unfinished());
+
+        UnfinishedRejoin restarted = rejoinOfRestartedAgent();
+        assertThat(restarted.isUnderWay()).isTrue();
+        assertThat(restarted.operation()).contains("rewind");
+        assertThat(restarted.resumeState()).isEmpty();
+        assertThat(ofRestartedAgent().read()).isEmpty();
+        restarted.end();
+        assertThat(ofRestartedAgent().read()).contains(id);
+    }
+
+    @Test
+    void an_operation_that_an_earlier_version_has_finished_stays_finished() throws Exception {
+        assertThat(incarnation.read()).isPresent();
+        // A restore assigns the same incarnation in every attempt.
+        for (int attempt = 0; attempt < 2; attempt++) {
+            rejoinOfRestartedAgent().begin("restore");
+            incarnation.assign("0123456789abcdef");
+        }
+
+        Files.delete(files.unfinished());
+
+        assertThat(rejoinOfRestartedAgent().isUnderWay()).isFalse();
+        incarnation.remove();
+        assertThat(rejoinOfRestartedAgent().isUnderWay()).isFalse();
+    }
+
+    private UnfinishedRejoin rejoinOfRestartedAgent() {
+        return new UnfinishedRejoin(files, DurableFiles.ofAgent(), UnfinishedRejoin.Hook.NONE);
+    }
+
     private DataIncarnation ofRestartedAgent() {
         problems = new Problems();
         return new DataIncarnation(

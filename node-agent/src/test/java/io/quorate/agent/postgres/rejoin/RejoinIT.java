@@ -242,6 +242,11 @@ class RejoinIT {
         assertThat(seen.dataDirectory()).isEqualTo(DataDirectory.UNFINISHED);
         assertThat(seen.isFenceRaised()).isTrue();
         a.failed(a.server().startFenced(LIMIT));
+
+        Files.delete(a.settings().state().resolve("unfinished"));
+        a.restartAgent();
+        assertThat(a.observe().dataDirectory()).isEqualTo(DataDirectory.UNFINISHED);
+        a.failed(a.server().startFenced(LIMIT));
         servers.makeStandby(a, b);
     }
 
