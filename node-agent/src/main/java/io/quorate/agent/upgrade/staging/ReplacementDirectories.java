@@ -160,7 +160,7 @@ public final class ReplacementDirectories {
     }
 
     private boolean mayBeAccepted(boolean mayBeRecorded) throws IOException {
-        return mayBeRecorded && Files.exists(fresh.data()) && Files.exists(progress) && read().startsWith(MADE);
+        return mayBeRecorded && Files.exists(fresh.data()) && read().startsWith(MADE);
     }
 
     private void useNew() throws IOException, InterruptedException {
@@ -230,7 +230,7 @@ public final class ReplacementDirectories {
      * retained instead.
      */
     public void discardNew() throws IOException {
-        String made = Files.exists(progress) ? read() : "";
+        String made = read();
         if (Files.exists(fresh.data())) {
             if (made.endsWith(BACK)) {
                 context.writer().rename(fresh.data(), retainedPathFor(fresh.data(), false));
@@ -267,8 +267,12 @@ public final class ReplacementDirectories {
         RetainedRejoinData.remove(fresh.data());
     }
 
-    /** Reads the progress. If it is damaged, the new data may be in the Raft log, and must be retained otherwise. */
+    /** Reads the progress. If it is damaged or lost, the new data may be in the Raft log, and must be retained otherwise. */
     private String read() throws IOException {
+        if (Files.notExists(progress)) {
+            // The file is written before the old data is moved.
+            return Files.exists(old.data()) ? MADE + BACK : "";
+        }
         return StateFile.text(progress, StandardCharsets.UTF_8)
                 .map(String::strip)
                 .filter(text -> text.startsWith(MAKING) || text.startsWith(MADE))

@@ -423,6 +423,19 @@ class ReplacementDirectoriesTest {
                 .isTrue();
     }
 
+    @Test
+    void new_data_whose_progress_file_is_lost_is_never_deleted() throws Exception {
+        upgradeTo18();
+        places.markComplete();
+        Files.delete(context.files().state().resolve("upgrade"));
+
+        assertThatThrownBy(() -> settle(OLD, true)).hasMessageContaining("must release its lease");
+        settle(OLD, false);
+
+        assertInUse("15");
+        assertThat(kept()).singleElement().asString().endsWith("-postgresql-18");
+    }
+
     private void writeProgram(String name, String script) throws IOException {
         Path file = Files.createDirectories(directory.resolve("bin")).resolve(name);
         Files.writeString(file, "#!/bin/sh\n" + script + "\n");
