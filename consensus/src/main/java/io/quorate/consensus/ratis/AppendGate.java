@@ -40,11 +40,11 @@ final class AppendGate implements ServerInterceptor {
                     .startCall(call, headers);
         }
         return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
-            private boolean isPreVote;
+            private @Nullable RequestVoteRequestProto vote;
 
             @Override
             public void onMessage(Q request) {
-                isPreVote = request instanceof RequestVoteRequestProto vote && vote.getPreVote();
+                vote = request instanceof RequestVoteRequestProto asked ? asked : null;
                 super.onMessage(request);
             }
 
@@ -52,11 +52,13 @@ final class AppendGate implements ServerInterceptor {
             @Override
             public void onHalfClose() {
                 try {
-                    if (isPreVote) {
+                    if (vote == null) {
+                        requests.elect(super::onHalfClose);
+                    } else if (vote.getPreVote()) {
                         requests.requireQualified();
                         super.onHalfClose();
                     } else {
-                        requests.elect(super::onHalfClose);
+                        requests.vote(vote, super::onHalfClose);
                     }
                 } catch (IOException e) {
                     call.close(Status.ABORTED.withDescription(e.getMessage()), new Metadata());

@@ -19,6 +19,8 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.exceptions.GroupMismatchException;
 import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 import org.apache.ratis.server.RaftServer;
@@ -41,6 +43,7 @@ final class FollowerRequests {
     private final RaftServer.Division division;
     private final RaftLog log;
     private final long committedAtStart;
+    private final long termAtStart;
     private final MarkerWriter marker;
     private final LogEvents events;
     private final BooleanSupplier canRepair;
@@ -61,16 +64,14 @@ final class FollowerRequests {
         this.division = division;
         this.log = division.getRaftLog();
         this.committedAtStart = log.getLastCommittedIndex();
+        this.termAtStart = division.getInfo().getCurrentTerm();
         this.marker = marker;
         this.events = events;
         this.canRepair = canRepair;
     }
 
     CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto request) throws IOException {
-        if (!ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId())
-                .equals(division.getMemberId().getGroupId())) {
-            throw new GroupMismatchException(division.getMemberId() + " belongs to another Raft group");
-        }
+        requireOwnGroup(request.getServerRequest());
         compareWithLeader(request);
         if (request.getEntriesCount() == 0
                 && request.getLeaderTerm() <= division.getInfo().getCurrentTerm()) {
@@ -82,6 +83,26 @@ final class FollowerRequests {
             return request.getEntriesCount() == 0 ? pass(request) : appendEntries(request);
         } finally {
             lock.unlock();
+        }
+    }
+
+    /** Runs the handler of a vote request. The stored vote has no checksum, so it is not repeated after a restart. */
+    void vote(RequestVoteRequestProto request, Runnable handler) throws IOException {
+        requireOwnGroup(request.getServerRequest());
+        long term = request.getCandidateTerm();
+        if (term == termAtStart && term == division.getInfo().getCurrentTerm()) {
+            throw new IOException(division.getId() + " may have voted in term " + term + " before its restart");
+        }
+        elect(() -> {
+            marker.mayVoteIn(term);
+            handler.run();
+        });
+    }
+
+    private void requireOwnGroup(RaftRpcRequestProto request) throws GroupMismatchException {
+        if (!ProtoUtils.toRaftGroupId(request.getRaftGroupId())
+                .equals(division.getMemberId().getGroupId())) {
+            throw new GroupMismatchException(division.getMemberId() + " belongs to another Raft group");
         }
     }
 

@@ -22,11 +22,18 @@ import org.apache.ratis.server.protocol.TermIndex;
  * @param index the last entry that this node must not forget, or -1
  * @param snapshot the index of the snapshot for which {@code votersChecksum} was computed
  * @param votersChecksum the checksum of Ratis's list of voters, which has none of its own
+ * @param voteTerm the last term in which this node may have voted for another; Ratis stores its term without a checksum
  */
 public record LogMarker(
-        Identity identity, LogCondition condition, long term, long index, long snapshot, int votersChecksum) {
+        Identity identity,
+        LogCondition condition,
+        long term,
+        long index,
+        long snapshot,
+        int votersChecksum,
+        long voteTerm) {
     private static final int MAGIC = 0x51524D31;
-    private static final int BYTES = 60;
+    private static final int BYTES = 68;
 
     /** The conditions in the order of their stored numbers. */
     private static final List<LogCondition> CONDITIONS =
@@ -42,7 +49,7 @@ public record LogMarker(
 
     /** Returns a marker that requires no entry. */
     public static LogMarker of(Identity identity, LogCondition condition) {
-        return new LogMarker(identity, condition, 0, -1, -1, 0);
+        return new LogMarker(identity, condition, 0, -1, -1, 0, 0);
     }
 
     /** Returns true if the marker is for this Raft group and node, in any incarnation. */
@@ -51,11 +58,16 @@ public record LogMarker(
     }
 
     LogMarker at(TermIndex entry) {
-        return new LogMarker(identity, condition, entry.getTerm(), entry.getIndex(), snapshot, votersChecksum);
+        return new LogMarker(
+                identity, condition, entry.getTerm(), entry.getIndex(), snapshot, votersChecksum, voteTerm);
     }
 
     LogMarker withVoters(long snapshotIndex, int checksum) {
-        return new LogMarker(identity, condition, term, index, snapshotIndex, checksum);
+        return new LogMarker(identity, condition, term, index, snapshotIndex, checksum, voteTerm);
+    }
+
+    LogMarker withVoteIn(long election) {
+        return new LogMarker(identity, condition, term, index, snapshot, votersChecksum, Math.max(voteTerm, election));
     }
 
     TermIndex entry() {
@@ -78,7 +90,8 @@ public record LogMarker(
                 stored.getLong(),
                 stored.getLong(),
                 stored.getLong(),
-                stored.getInt()));
+                stored.getInt(),
+                stored.getLong()));
     }
 
     /** Writes the marker and flushes it to disk. */
@@ -92,7 +105,8 @@ public record LogMarker(
                 .putLong(term)
                 .putLong(index)
                 .putLong(snapshot)
-                .putInt(votersChecksum);
+                .putInt(votersChecksum)
+                .putLong(voteTerm);
         stored.putInt(checksum(stored.array(), stored.position()));
         boolean isNew = Files.notExists(file);
         try (RandomAccessFile output = new RandomAccessFile(file.toFile(), "rwd")) {

@@ -188,12 +188,16 @@ final class LogStateMachine extends BaseStateMachine {
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
         RaftProtos.LogEntryProto entry = transaction.getLogEntry();
         // A follower has marked the entry already. The leader does so here, before the command has any effect on it.
-        if (marked.includes(entry)) {
+        boolean isMarked = marked.includes(entry);
+        if (isMarked) {
             marker.raise(TermIndex.valueOf(entry));
         }
         byte[] command = entry.getStateMachineLogEntry().getLogData().toByteArray();
         byte[] reply = replica.apply(entry.getIndex(), command);
         updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
+        if (isMarked) {
+            marker.applied(replica.applied());
+        }
         return CompletableFuture.completedFuture(Message.valueOf(ByteString.copyFrom(reply)));
     }
 

@@ -58,6 +58,14 @@ final class LostVotes {
         SnapshotFile.force(group);
     }
 
+    /** Raises the stored term. The vote is unknown, but {@link FollowerRequests} casts none in the term of the start. */
+    static void restoreTerm(Path group, long term) throws IOException {
+        try (RaftStorage storage = open(group, RaftStorage.StartupOption.RECOVER)) {
+            storage.initialize();
+            storage.getMetadataFile().persist(RaftStorageMetadata.valueOf(term, null));
+        }
+    }
+
     /**
      * Flushes the node's votes to disk and marks the shutdown as clean, so that the next run does not skip any terms.
      * Call this method only after the server has stopped voting.

@@ -1,5 +1,6 @@
 package io.quorate.consensus.ratis;
 
+import io.quorate.consensus.log.AppliedState;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -34,6 +35,18 @@ final class MarkerWriter {
     void raise(TermIndex entry) {
         if (entry.getIndex() > marker.index()) {
             update(now -> entry.getIndex() > now.index() && entry.getIndex() <= limit ? now.at(entry) : now);
+        }
+    }
+
+    /** Records the term of a vote before it is cast. */
+    void mayVoteIn(long term) {
+        update(now -> now.withVoteIn(term));
+    }
+
+    /** Updates the {@link StateCopy} after a marked entry, unless that entry is only being replayed. */
+    void applied(AppliedState applied) {
+        if (applied.index() >= marker.index()) {
+            new StateCopy(file).update(applied);
         }
     }
 

@@ -346,6 +346,15 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
         }
     }
 
+    /** Returns true if the directory has the log of another Raft group, which has not been retired yet. */
+    public boolean hasOtherGroup() throws IOException {
+        try {
+            return !otherGroups().isEmpty();
+        } catch (LogStartException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
     private List<Path> otherGroups() throws LogStartException {
         return entries(path).stream()
                 .filter(entry -> isUuid(String.valueOf(entry.getFileName())) && !entry.equals(groupDirectory()))

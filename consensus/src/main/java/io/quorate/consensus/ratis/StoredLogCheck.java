@@ -58,6 +58,10 @@ final class StoredLogCheck {
             directory.beforeRun();
             LogMarker next =
                     new StoredLogCheck(directory.groupDirectory(), marker).run(identity, directory.storedTerm());
+            if (directory.storedTerm() < next.voteTerm()) {
+                LOG.atWarn().log("restoring Raft term {}, in which this node may have voted", next.voteTerm());
+                LostVotes.restoreTerm(directory.groupDirectory(), next.voteTerm());
+            }
             next.write(settings.marker());
             return next;
         } catch (DamagedFileException e) {
@@ -91,6 +95,7 @@ final class StoredLogCheck {
         SnapshotFile.force(group);
         return LogMarker.of(identity, LogCondition.INTACT)
                 .at(last)
+                .withVoteIn(marker.map(LogMarker::voteTerm).orElse(0L))
                 .withVoters(snapshot.getIndex(), votersChecksum(group));
     }
 

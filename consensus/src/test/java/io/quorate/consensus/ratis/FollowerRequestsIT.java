@@ -264,6 +264,26 @@ class FollowerRequestsIT {
         assertAcknowledged(entries(1, 1, 5, 5));
     }
 
+    /** Each replacement is one flipped bit. */
+    @ParameterizedTest
+    @CsvSource({"node-b, node-c", "term=3, term=2"})
+    void a_damaged_vote_is_not_cast_again(String intact, String damaged) throws Exception {
+        assertAcknowledged(entries(1, 1, 0, 4));
+        assertThat(vote(3, 4).join()).isTrue();
+        stop();
+        Path file = nodes.settings(NODE_A).raftDirectory().groupDirectory().resolve("current/raft-meta");
+        Files.writeString(file, Files.readString(file).replace(intact, damaged));
+        nodes.start(NODE_A);
+
+        assertThat(append(entries(2, 2, 5, 5)).join())
+                .as("follows the deposed leader")
+                .isFalse();
+        assertThat(vote(header(2), 3, 4).join())
+                .as("votes for node-c in the same term")
+                .isFalse();
+        assertThat(vote(4, 4).join()).isTrue();
+    }
+
     private void assertRepetitionWaitsForWriter(AppendEntriesRequestProto.Builder request) {
         CompletableFuture<Boolean> first = append(request);
         assertThat(entriesQueued).succeedsWithin(TIMEOUT);
@@ -347,8 +367,12 @@ class FollowerRequestsIT {
 
     /** Returns whether the follower votes for a candidate whose last entry has term 1. An error counts as a refusal. */
     private CompletableFuture<Boolean> vote(long term, long lastIndex) {
+        return vote(header(term), term, lastIndex);
+    }
+
+    private CompletableFuture<Boolean> vote(RaftRpcRequestProto.Builder candidate, long term, long lastIndex) {
         var request = RequestVoteRequestProto.newBuilder()
-                .setServerRequest(header(term))
+                .setServerRequest(candidate)
                 .setCandidateTerm(term)
                 .setCandidateLastEntry(position(1, lastIndex));
         return PeerNetwork.send(channel, RaftServerProtocolServiceGrpc.getRequestVoteMethod(), request.build())

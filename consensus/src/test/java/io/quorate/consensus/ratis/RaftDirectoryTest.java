@@ -240,4 +240,16 @@ class RaftDirectoryTest {
             assertThat(directory.isInUse()).isTrue();
         }
     }
+
+    @Test
+    void a_partly_received_snapshot_is_deleted_before_the_start() throws Exception {
+        directory.initialize();
+        Path received = Files.createDirectories(directory.groupDirectory().resolve("tmp/snapshot-1"));
+        Files.createFile(received.resolve("snapshot.1_9"));
+        Files.createFile(received.resolve("snapshot.1_9.md5"));
+
+        directory.beforeRun();
+
+        assertThat(SnapshotFile.findComplete(directory.groupDirectory())).isEmpty();
+    }
 }

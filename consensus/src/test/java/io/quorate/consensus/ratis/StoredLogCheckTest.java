@@ -75,7 +75,7 @@ class StoredLogCheckTest {
         tear(5);
         mark(1, 2, LAST);
         assertDamaged("has acknowledged entry " + LAST);
-        Files.write(settings.marker(), new byte[60]);
+        Files.write(settings.marker(), new byte[68]);
         assertDamaged("is invalid");
         mark(2, 2, MARKED);
         assertDamaged("is invalid");

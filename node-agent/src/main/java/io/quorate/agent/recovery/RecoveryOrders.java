@@ -12,6 +12,7 @@ import io.quorate.consensus.ratis.LogCondition;
 import io.quorate.consensus.ratis.LogMarker;
 import io.quorate.consensus.ratis.LogStartException;
 import io.quorate.consensus.ratis.RaftDirectory;
+import io.quorate.consensus.ratis.StateCopy;
 import io.quorate.consensus.ratis.StoredLog;
 import io.quorate.consensus.statemachine.QuorumRecovery;
 import java.io.IOException;
@@ -215,8 +216,17 @@ public final class RecoveryOrders {
     }
 
     /** Reads what is left of a log that the agent has found to be damaged. */
-    private StoredLog read(RaftDirectory directory) throws LogStartException {
-        return isDamaged(directory) ? directory.readIntactPart() : directory.read();
+    private StoredLog read(RaftDirectory directory) throws LogStartException, RecoveryRefusal {
+        if (!isDamaged(directory)) {
+            return directory.read();
+        }
+        StoredLog intact = directory.readIntactPart();
+        int recovery = numberOf(order());
+        return new StateCopy(directories.raftMarker())
+                .read()
+                .filter(copy -> copy.state().recovery() == recovery && copy.index() > intact.index())
+                .map(copy -> new StoredLog(intact.term(), copy.index(), copy))
+                .orElse(intact);
     }
 
     private boolean isDamaged(RaftDirectory directory) throws LogStartException {
