@@ -148,6 +148,26 @@ class PromiseFileTest {
         assertAllowed(1);
     }
 
+    /** These are the only states in which the lost promise can forbid the latest epoch. */
+    @ParameterizedTest
+    @EnumSource
+    void no_renewal_releases_an_unknown_promise_during_a_later_election(Durability durability) throws IOException {
+        Duration second = Duration.ofSeconds(1);
+        ClusterSettings settings = new ClusterSettings(Duration.ofSeconds(6), second, second, durability, 1, 0);
+        ClusterState renewed = afterRenewal(damage(
+                FileFault.MISSING,
+                ClusterStates.quorum(ClusterStates.healthy())
+                        .change()
+                        .settings(settings)
+                        .build()));
+
+        for (Optional<Lease> lease : List.of(renewed.lease().map(Lease::suspected), Optional.<Lease>empty())) {
+            cluster.set(renewed.change().lease(lease).build());
+            promise.raise(ClusterStates.EPOCH);
+            assertForbidden(1, file.toString());
+        }
+    }
+
     private ClusterState damage(FileFault fault, ClusterState state) throws IOException {
         promise.raise(ClusterStates.EPOCH);
         fault.applyTo(file);
