@@ -153,7 +153,7 @@ public final class AgentRun {
         try {
             LocalServer local = LocalServers.forAgent(config, ShippedLibraries.guardScript(), protection);
             local.startEarlyChecks();
-            RaftRepair.restoreRecord(config);
+
             boolean mayBootstrap = BootstrapProcess.mayBootstrap(config, isBootstrap);
             LocalTransport transport = LocalTransport.of(config, mayBootstrap);
             BootstrapProcess process = new BootstrapProcess(
@@ -272,7 +272,13 @@ public final class AgentRun {
             hasFoundDamage = false;
             WaitLogThrottle reminder = new WaitLogThrottle(System::nanoTime);
             for (boolean isFenced = false; ; isFenced = true) {
-                Optional<RaftRepair> repair = RaftRepair.of(source.atStart().config());
+                AgentConfig config = source.atStart().config();
+                Optional<RaftRepair> repair;
+                try {
+                    repair = RaftRepair.of(config);
+                } catch (IOException e) {
+                    return Optional.of(refused(BootstrapProcess.unreadable(config, e)));
+                }
                 if (repair.isEmpty() || repair.get().condition() == LogCondition.INTACT) {
                     return Optional.empty();
                 }

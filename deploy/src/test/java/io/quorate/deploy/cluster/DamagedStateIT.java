@@ -132,6 +132,17 @@ class DamagedStateIT {
             cluster.start(standby);
 
             assertHealthy(cluster, log, "left-behind-by is corrupt");
+
+            // The agent also fences if it cannot read the recovery order, but is then restarted.
+            Path unreadable = Files.createDirectory(cluster.node(standby).resolve("state/recovery-order"));
+            cluster.crash(standby, "agent");
+            unused = cluster.run("start", standby);
+            cluster.awaitThat(
+                    "the standby is fenced",
+                    Incident.WRITABLE,
+                    () -> cluster.processes(standby).postgres().isEmpty());
+            Files.delete(unreadable);
+            assertHealthy(cluster, log, "Is a directory");
         }
     }
 

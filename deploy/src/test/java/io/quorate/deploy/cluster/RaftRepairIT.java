@@ -99,6 +99,16 @@ class RaftRepairIT {
             cluster.start("n1");
 
             assertAllRows(cluster, log);
+
+            cluster.crash("n1", "host");
+            shell(cluster, "n1", "rm -r raft && truncate -s 20 state/initialised");
+            assertRefusesToStart(cluster, "n1", "'quorate-agent repair-raft'");
+            agent(cluster, "n1", "repair-raft").checkedOutput();
+            assertRefusesToStart(cluster, "n1", "recover-quorum --damaged n1");
+            agent(cluster, "n1", "recover-quorum", "--damaged=n1", "--confirm=local")
+                    .checkedOutput();
+            cluster.start("n1");
+            assertAllRows(cluster, log);
         }
     }
 

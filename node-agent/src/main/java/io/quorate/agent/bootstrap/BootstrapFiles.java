@@ -3,6 +3,7 @@ package io.quorate.agent.bootstrap;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.agent.config.Address;
+import io.quorate.agent.os.DamagedFileException;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.StateFile;
 import io.quorate.consensus.model.NodeId;
@@ -45,6 +46,10 @@ final class BootstrapFiles {
         this.marker = stateDirectory.resolve("initialised");
     }
 
+    Path tokenFile() {
+        return tokenFile;
+    }
+
     Path marker() {
         return marker;
     }
@@ -56,7 +61,7 @@ final class BootstrapFiles {
     Optional<BootstrapRecord> readMarker() throws IOException {
         Optional<BootstrapRecord> found = read(marker);
         if (found.isPresent() && found.get().voterTokens().isEmpty()) {
-            throw new IOException("file " + marker + " is corrupt: the bootstrap tokens are missing");
+            throw new DamagedFileException(marker, "the bootstrap tokens are missing");
         }
         return found;
     }

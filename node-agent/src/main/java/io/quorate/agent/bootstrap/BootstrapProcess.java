@@ -122,13 +122,18 @@ public final class BootstrapProcess {
                     : start(facts, responder);
         } catch (LogStartException e) {
             return new BootstrapResult.Refused(
-                    String.valueOf(e.getMessage()), AgentExit.PRECONDITION, mayBeLeftBehind());
+                    String.valueOf(e.getMessage()), AgentExit.PRECONDITION, mayBeLeftBehind(config));
         } catch (IOException | UncheckedIOException e) {
-            return new BootstrapResult.Refused(
-                    "could not read or write the initialisation state of this node: " + e.getMessage(),
-                    AgentExit.PRECONDITION,
-                    mayBeLeftBehind());
+            return unreadable(config, e);
         }
+    }
+
+    /** Returns the refusal for an I/O error in the state directory. */
+    public static BootstrapResult.Refused unreadable(AgentConfig config, Exception cause) {
+        return new BootstrapResult.Refused(
+                "could not read or write the initialisation state of this node: " + cause.getMessage(),
+                AgentExit.PRECONDITION,
+                mayBeLeftBehind(config));
     }
 
     /**
@@ -180,7 +185,7 @@ public final class BootstrapProcess {
      * Returns true if the unreadable state may record that the cluster continues without this node, or in another Raft
      * group.
      */
-    private boolean mayBeLeftBehind() {
+    private static boolean mayBeLeftBehind(AgentConfig config) {
         return new RecoveryFiles(config.directories().state()).isAffected();
     }
 

@@ -2,6 +2,7 @@ package io.quorate.agent.bootstrap;
 
 import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.os.DamagedFileException;
 import io.quorate.agent.recovery.RecoveryFiles;
 import io.quorate.agent.recovery.RecoveryOrder;
 import io.quorate.agent.transport.AgentTransport;
@@ -17,6 +18,7 @@ import io.quorate.consensus.ratis.LogStartException;
 import io.quorate.consensus.ratis.RaftDirectory;
 import io.quorate.proto.v1.JoinRequest;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -65,11 +67,70 @@ public final class RaftRepair {
                 order.map(RecoveryOrder::name).orElse(""));
     }
 
+    /** Restores the file {@code initialised} if possible. Returns a message with the repair command if it or {@code founding} stays damaged. */
+    public static Optional<String> checkRecords(AgentConfig config) throws IOException {
+        BootstrapFiles files = new BootstrapFiles(config.directories().state());
+        String hint =
+                "Remove it and, unless this node has already run in the cluster, repeat its init or join command: rm "
+                        + files.tokenFile();
+        try {
+            if (files.readToken().isPresent()) {
+                List<Address> unused = files.readMembers();
+            }
+            hint = "Run 'quorate-agent repair-raft', which keeps the database, and start the agent";
+            restoreRecord(config);
+            Optional<BootstrapRecord> unused = files.readMarker();
+            return Optional.empty();
+        } catch (DamagedFileException e) {
+            return Optional.of(e.getMessage() + ". " + hint);
+        }
+    }
+
+    /**
+     * Replaces a damaged or lost file {@code initialised} with an identity that never runs again. The coordinator refuses
+     * the repair unless that identity is the current one.
+     *
+     * @return false if the file is intact, or if nothing shows that it has existed
+     */
+    public static boolean replaceRecord(AgentConfig config) throws IOException {
+        BootstrapFiles files = new BootstrapFiles(config.directories().state());
+        Optional<LogMarker> marker = LogMarker.read(config.directories().raftMarker());
+        if (files.hasIntactMarker()
+                || (Files.notExists(files.marker())
+                        && (marker.isEmpty() || files.readToken().isPresent()))) {
+            return false;
+        }
+        Optional<RecoveryOrder> order = new RecoveryFiles(config.directories().state()).readOrder();
+        RaftDirectory directory = directoryOf(config, order);
+        Optional<Integer> known = marker.filter(found -> found.belongsTo(directory, config.node()))
+                .map(found -> found.identity().incarnation());
+        int incarnation = known.orElse(Member.FIRST_INCARNATION);
+        int recovery = order.map(RecoveryOrder::number).orElse(0);
+        if (order.isPresent()
+                && known.isEmpty()
+                && Files.notExists(directory.groupDirectory())
+                && directory.hasOtherGroup()) {
+            // The next start applies the order, which retires the log and the identity.
+            files.writeMarker(newRecord(config, recovery - 1, incarnation));
+        } else {
+            BootstrapRecord record = newRecord(config, recovery, incarnation);
+            new RaftRepair(config, files, record, directory).begin();
+            files.writeMarker(record);
+        }
+        return true;
+    }
+
+    private static BootstrapRecord newRecord(AgentConfig config, int recovery, int incarnation) {
+        String token = BootstrapRecord.newToken();
+        return new BootstrapRecord(
+                config.cluster(), config.node(), token, new TreeSet<>(Set.of(token)), recovery, incarnation);
+    }
+
     /**
      * Writes a missing or damaged file {@code initialised} again, if the Raft marker proves which identity the Raft log
      * belongs to. The bootstrap tokens are lost, which only a node that has not finished the bootstrap would need.
      */
-    public static void restoreRecord(AgentConfig config) throws IOException {
+    private static void restoreRecord(AgentConfig config) throws IOException {
         BootstrapFiles files = new BootstrapFiles(config.directories().state());
         Optional<LogMarker> marker = LogMarker.read(config.directories().raftMarker());
         if (marker.isEmpty() || files.hasIntactMarker() || files.readToken().isPresent()) {
@@ -79,14 +140,7 @@ public final class RaftRepair {
         RaftDirectory directory = directoryOf(config, order);
         int incarnation = marker.get().identity().incarnation();
         if (!directory.isLost() && marker.get().belongsTo(directory, config.node())) {
-            String token = BootstrapRecord.newToken();
-            files.writeMarker(new BootstrapRecord(
-                    config.cluster(),
-                    config.node(),
-                    token,
-                    new TreeSet<>(Set.of(token)),
-                    order.map(RecoveryOrder::number).orElse(0),
-                    incarnation));
+            files.writeMarker(newRecord(config, order.map(RecoveryOrder::number).orElse(0), incarnation));
             LOG.atWarn().log("file {} was missing or damaged, and was restored from the Raft marker", files.marker());
         }
     }

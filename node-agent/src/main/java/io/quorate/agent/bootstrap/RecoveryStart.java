@@ -19,10 +19,12 @@ final class RecoveryStart {
     private static final Logger LOG = LoggerFactory.getLogger(RecoveryStart.class);
 
     private final BootstrapFiles files;
+    private final RecoveryFiles recovery;
     private final BootstrapRecord marker;
     private final RecoveryOrder order;
 
-    private RecoveryStart(BootstrapFiles files, BootstrapRecord marker, RecoveryOrder order) {
+    private RecoveryStart(BootstrapFiles files, RecoveryFiles recovery, BootstrapRecord marker, RecoveryOrder order) {
+        this.recovery = recovery;
         this.files = files;
         this.marker = marker;
         this.order = order;
@@ -74,12 +76,12 @@ final class RecoveryStart {
         }
         if (order.isPresent() && marker.isEmpty()) {
             return Lookup.refused(
-                    "the state directory contains a recovery order, but this node has never been initialised: a surviving node must use its original state directory");
+                    "the state directory contains a recovery order, but this node has never been initialised: a surviving node must use its original state directory. If only the file 'initialised' is lost, run 'quorate-agent repair-raft'");
         }
         if (ordered < present) {
             return Lookup.refused("this node belongs to the Raft group of recovery " + present
                     + ", but the file recovery-order in the state directory "
-                    + (ordered == 0 ? "is missing" : "belongs to recovery " + ordered) + ": restore the correct file");
+                    + (ordered == 0 ? "is missing" : "belongs to recovery " + ordered) + ". " + recovery.orderRepair());
         }
         Optional<BootstrapRecord> known = marker;
         boolean isThisNodes = known.filter(record ->
@@ -88,7 +90,7 @@ final class RecoveryStart {
         if (order.isEmpty() || !isThisNodes) {
             return Lookup.started(Optional.empty());
         }
-        RecoveryStart start = new RecoveryStart(files, known.orElseThrow(), order.get());
+        RecoveryStart start = new RecoveryStart(files, recovery, known.orElseThrow(), order.get());
         if (start.isDue()) {
             new RaftDirectory(config.directories().raft(), config.cluster(), start.order.name()).retireOthers();
         }
@@ -105,6 +107,11 @@ final class RecoveryStart {
     }
 
     void logOpened() throws LogStartException {
+        try {
+            recovery.keepApplied(order);
+        } catch (IOException e) {
+            LOG.atWarn().log("could not keep a copy of the recovery order: {}", e.toString());
+        }
         if (!isDue()) {
             return;
         }

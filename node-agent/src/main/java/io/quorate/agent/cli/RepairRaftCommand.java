@@ -21,18 +21,20 @@ final class RepairRaftCommand extends OwnerCommand {
 
     @Override
     List<String> run(AgentConfig agent) throws IOException {
-        RaftRepair repair = RaftRepair.of(agent)
-                .orElseThrow(() -> new IOException(agent.node() + " has no Raft identity in "
-                        + agent.directories().state() + ": start the agent, which reports what is missing"));
         AgentLock lock = AgentLock.tryAcquire(agent.directories().state())
                 .orElseThrow(() ->
                         new IOException("an agent is running for node " + agent.node() + ": stop the agent first"));
         try (lock) {
-            if (!repair.isNeeded()) {
-                throw new IOException("the Raft log of " + agent.node()
-                        + " is not lost: start the agent, which checks the log and repairs any damage");
+            if (!RaftRepair.replaceRecord(agent)) {
+                RaftRepair repair = RaftRepair.of(agent)
+                        .orElseThrow(() -> new IOException(agent.node() + " has no Raft identity in "
+                                + agent.directories().state() + ": start the agent, which reports what is missing"));
+                if (!repair.isNeeded()) {
+                    throw new IOException("the Raft log of " + agent.node()
+                            + " is not lost: start the agent, which checks the log and repairs any damage");
+                }
+                repair.begin();
             }
-            repair.begin();
         }
         return List.of("Start the agent. " + agent.node() + " then rejoins under a new Raft identity.");
     }

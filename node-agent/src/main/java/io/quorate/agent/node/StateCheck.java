@@ -1,5 +1,6 @@
 package io.quorate.agent.node;
 
+import io.quorate.agent.bootstrap.RaftRepair;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.detach.DetachFile;
 import io.quorate.agent.os.Checksums;
@@ -55,9 +56,13 @@ public final class StateCheck {
                             + " and its data is still read-only, run 'quorate-agent detach-data'",
                     false));
         }
-        Optional<Damage> recovery = new RecoveryFiles(state).damage().map(message -> new Damage(message, true));
-        return recovery.isPresent() || config.isPlaintext()
-                ? recovery
+        RecoveryFiles recovery = new RecoveryFiles(state);
+        Optional<String> damage = recovery.damage();
+        if (damage.isEmpty()) {
+            damage = RaftRepair.checkRecords(config);
+        }
+        return damage.isPresent() || config.isPlaintext()
+                ? damage.map(message -> new Damage(message, recovery.isAffected()))
                 : NodeIdentity.damage(directories.tls(), directories.secrets())
                         .map(message -> new Damage(message, false));
     }

@@ -20,11 +20,13 @@ public final class RecoveryFiles {
     private final DurableFiles writer = DurableFiles.ofAgent();
     private final Path directory;
     private final Path order;
+    private final Path applied;
     private final Path leftBehind;
 
     public RecoveryFiles(Path stateDirectory) {
         this.directory = stateDirectory;
         this.order = stateDirectory.resolve("recovery-order");
+        this.applied = stateDirectory.resolve("recovery-order.applied");
         this.leftBehind = stateDirectory.resolve("left-behind-by");
     }
 
@@ -37,11 +39,11 @@ public final class RecoveryFiles {
     }
 
     /**
-     * Returns a message with the repair command if a file is damaged. The command removes the file first, because a
+     * Returns a message with the repair command if a file is damaged. The command removes {@code left-behind-by} first, because a
      * write in place would keep the old checksum.
      */
     public Optional<String> damage() {
-        String hint = "Copy it from another member: rm " + order + " && scp MEMBER:" + order + " " + order;
+        String hint = orderRepair();
         try {
             Optional<RecoveryOrder> unused = readOrder();
             hint = "Write the number of the cluster's last quorum recovery, which the second line of recovery-order"
@@ -54,6 +56,20 @@ public final class RecoveryFiles {
             // The start reads the files again, and fences the node if that fails.
             return Optional.empty();
         }
+    }
+
+    /** Returns the instructions for a damaged or missing recovery order, which end with the command. */
+    public String orderRepair() {
+        return Files.exists(applied)
+                ? "If this node has accepted another order since its last start, repeat that recover-quorum command afterwards. Restore the order of that start as the agent's user: cp "
+                        + applied + " " + order
+                : "If the agent has never started with this order, remove the file and repeat the recover-quorum command. Otherwise, copy it from another member: scp MEMBER:"
+                        + order + " " + order;
+    }
+
+    /** Keeps a copy of the order whose Raft group has started, because there may be no other member to copy it from. */
+    public void keepApplied(RecoveryOrder started) throws IOException {
+        boolean unused = writer.writeChanged(applied, started.text());
     }
 
     Path orderFile() {

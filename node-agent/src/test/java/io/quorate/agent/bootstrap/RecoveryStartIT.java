@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
+import io.quorate.agent.node.StateCheck;
+import io.quorate.agent.os.FileFault;
 import io.quorate.agent.recovery.RecoveryFiles;
 import io.quorate.agent.recovery.RecoveryOrder;
 import io.quorate.agent.recovery.RecoveryOrders;
@@ -21,6 +23,7 @@ import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.ports.FreePorts;
+import io.quorate.consensus.ratis.LogCondition;
 import io.quorate.consensus.ratis.RaftDirectory;
 import io.quorate.consensus.ratis.RaftVoter;
 import io.quorate.consensus.ratis.RatisClusterLog;
@@ -249,6 +252,74 @@ class RecoveryStartIT {
         assertThat(nodes.refused(nodes.start("node-a", false, DEADLINE)).message())
                 .contains("recovery-order")
                 .contains("is missing");
+    }
+
+    @Test
+    void the_only_survivor_restores_its_order_with_the_command_that_it_names() throws Exception {
+        RecoveryOrder order = work().create(Set.of(B, C, D), "ops");
+        Path file = work().accept(order);
+        proceed().logOpened();
+
+        for (FileFault fault : FileFault.values()) {
+            fault.applyTo(file);
+            String message = fault == FileFault.MISSING
+                    ? nodes.refused(nodes.start("node-a", false, DEADLINE)).message()
+                    : StateCheck.run(config()).orElseThrow().message();
+
+            String command = message.substring(message.lastIndexOf(": ") + 2);
+            assertThat(command).startsWith("cp ");
+            assertThat(new ProcessBuilder("sh", "-c", command).start().waitFor())
+                    .isZero();
+            assertThat(proceed().recovery()).contains(order);
+        }
+    }
+
+    @Test
+    void an_order_is_withdrawn_by_copying_the_previous_one_over_it() throws Exception {
+        RecoveryOrder first = work().create(Set.of(B, C), "ops");
+        work().accept(first);
+        Path file = work().accept(work().create(Set.of(D), "ops"));
+
+        Files.writeString(file, first.text());
+
+        assertThat(StateCheck.run(config())).isEmpty();
+        assertThat(proceed().recovery()).contains(first);
+    }
+
+    @Test
+    void a_damaged_recovered_group_is_not_mistaken_for_one_that_never_started() throws Exception {
+        work().accept(work().create(Set.of(B, C), "ops"));
+        proceed().logOpened();
+        assertThat(work().pendingOrder(Set.of(B, C))).isPresent();
+
+        RaftRepair.of(config()).orElseThrow().begin();
+
+        assertThat(work().pendingOrder(Set.of(B, C))).isEmpty();
+        assertThat(work().log().applied().state().isBootstrapped()).isFalse();
+    }
+
+    @Test
+    void a_damaged_identity_is_given_up_with_one_command() throws Exception {
+        FileFault.ZEROED.applyTo(config().directories().state().resolve("initialised"));
+
+        assertThat(StateCheck.run(config()).orElseThrow().message())
+                .contains("initialised", "quorate-agent repair-raft");
+        assertThat(RaftRepair.replaceRecord(config())).isTrue();
+
+        assertThat(StateCheck.run(config())).isEmpty();
+        assertThat(RaftRepair.of(config()).orElseThrow().condition()).isEqualTo(LogCondition.DAMAGED);
+        assertThat(RaftRepair.replaceRecord(config())).isFalse();
+    }
+
+    @Test
+    void a_survivor_with_a_damaged_identity_still_moves_to_the_new_group() throws Exception {
+        work().accept(work().create(Set.of(B, C), "ops"));
+        FileFault.HALVED.applyTo(config().directories().state().resolve("initialised"));
+
+        assertThat(StateCheck.run(config()).orElseThrow().needsFence()).isTrue();
+        assertThat(RaftRepair.replaceRecord(config())).isTrue();
+
+        assertThat(proceed().isMovingToRecoveredGroup()).isTrue();
     }
 
     private BootstrapResult.Proceed proceed() throws Exception {

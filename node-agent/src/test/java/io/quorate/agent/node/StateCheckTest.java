@@ -2,6 +2,7 @@ package io.quorate.agent.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.bootstrap.FirstStart;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.ConfigFile;
 import io.quorate.agent.detach.DetachFile;
@@ -124,6 +125,19 @@ class StateCheckTest {
                         .clients()
                         .isComplete())
                 .isFalse();
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "MISSING")
+    void a_damaged_first_start_is_prepared_again(FileFault fault) throws Exception {
+        FirstStart start = new FirstStart(config);
+        start.prepare(Integer.MAX_VALUE);
+        fault.applyTo(state.resolve("founding"));
+
+        repair(command("founding", false));
+
+        start.prepare(Integer.MAX_VALUE);
+        assertThat(start.isPrepared()).isTrue();
     }
 
     private String command(String file, boolean needsFence) throws Exception {
