@@ -27,12 +27,13 @@ public final class AcknowledgementCodec {
     }
 
     static io.quorate.proto.v1.RecordKeptWal toProto(RecordKeptWal command) {
-        return io.quorate.proto.v1.RecordKeptWal.newBuilder()
+        var message = io.quorate.proto.v1.RecordKeptWal.newBuilder()
                 .setNode(command.node().name())
                 .setKept(command.isKept())
                 .setIncompleteTimeline(
-                        command.incomplete().map(Fields::timeline).orElse(0))
-                .build();
+                        command.incomplete().map(Fields::timeline).orElse(0));
+        command.position().ifPresent(position -> message.setPosition(ModelCodec.toProto(position)));
+        return message.build();
     }
 
     static RecordKeptWal fromProto(io.quorate.proto.v1.RecordKeptWal message) throws CodecException {
@@ -40,13 +41,15 @@ public final class AcknowledgementCodec {
         return new RecordKeptWal(
                 Fields.node("node that keeps WAL", message.getNode()),
                 message.getKept(),
-                Fields.optional(timeline != 0, timeline, number -> Fields.timeline("incomplete timeline", number)));
+                Fields.optional(timeline != 0, timeline, number -> Fields.timeline("incomplete timeline", number)),
+                Fields.optional(message.hasPosition(), message.getPosition(), ModelCodec::fromProto));
     }
 
     public static io.quorate.proto.v1.AcknowledgedWal toProto(AcknowledgedWal wal) {
         return io.quorate.proto.v1.AcknowledgedWal.newBuilder()
                 .setPosition(ModelCodec.toProto(wal.position()))
                 .setEpoch(wal.epoch().number())
+                .setPolicy(wal.policy())
                 .setPromotionId(wal.promotionId())
                 .build();
     }
@@ -55,6 +58,7 @@ public final class AcknowledgementCodec {
         return new AcknowledgedWal(
                 ModelCodec.fromProto(message.getPosition()),
                 Fields.epoch("epoch of the acknowledged position", message.getEpoch()),
-                message.getPromotionId());
+                message.getPromotionId(),
+                message.getPolicy());
     }
 }

@@ -3,6 +3,7 @@ package io.quorate.consensus.command;
 import io.quorate.consensus.model.Acknowledgements;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
 import java.util.Optional;
 
 /**
@@ -10,9 +11,14 @@ import java.util.Optional;
  * the node is down. This command is idempotent.
  *
  * @param incomplete the timeline that lacks the commits, which stays marked in the history
+ * @param position the node's acknowledged position, if the next election can still wait for it
  */
-public record RecordKeptWal(NodeId node, boolean isKept, Optional<Timeline> incomplete)
+public record RecordKeptWal(NodeId node, boolean isKept, Optional<Timeline> incomplete, Optional<WalPosition> position)
         implements ClusterCommand.Repair {
+    public RecordKeptWal(NodeId node, boolean isKept, Optional<Timeline> incomplete) {
+        this(node, isKept, incomplete, Optional.empty());
+    }
+
     public Acknowledgements appliedTo(Acknowledgements before) {
         return incomplete.map(before::withIncomplete).orElse(before).withKept(node, isKept);
     }

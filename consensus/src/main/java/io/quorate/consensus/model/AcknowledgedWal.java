@@ -6,33 +6,45 @@ import java.util.Optional;
 /**
  * A node's own record that its WAL has acknowledged commits up to a position. It names the promotion that created the
  * timeline, because a Raft log that has forgotten entries can issue the same epoch and timeline again.
+ *
+ * @param policy the version of the active policy, because such a log can also fall back to durability async
  */
-public record AcknowledgedWal(WalPosition position, Epoch epoch, long promotionId) {
+public record AcknowledgedWal(WalPosition position, Epoch epoch, long promotionId, long policy) {
+    /** Creates the record for a cluster whose policy has never changed. */
+    public AcknowledgedWal(WalPosition position, Epoch epoch, long promotionId) {
+        this(position, epoch, promotionId, 0);
+    }
+
     public static AcknowledgedWal after(Promotion promotion, Lsn lsn) {
         return new AcknowledgedWal(new WalPosition(promotion.timeline(), lsn), promotion.epoch(), promotion.id());
     }
 
     public boolean belongsTo(Promotion promotion) {
-        return equals(after(promotion, position.lsn()));
+        return equals(after(promotion, position.lsn()).under(policy));
     }
 
     /** Returns true if the cluster has continued without these commits, and no operator or policy has allowed that. */
     public boolean isLostIn(ClusterState state) {
-        if (state.primary().filter(this::belongsTo).isPresent()) {
-            return false;
-        }
+        return state.primary().filter(this::belongsTo).isEmpty() && isMissingFrom(state) && !isAbandonedIn(state);
+    }
+
+    /** Returns true if the history of the cluster's newest timeline does not contain these commits. */
+    public boolean isMissingFrom(ClusterState state) {
         WalHistory history = wholeHistory(state);
-        return (isForeignTo(state)
-                        || history.newest()
-                                .filter(newest -> history.excludes(newest, position))
-                                .isPresent())
-                && !isAbandonedIn(state);
+        return isForeignTo(state)
+                || history.newest()
+                        .filter(newest -> history.excludes(newest, position))
+                        .isPresent();
+    }
+
+    public AcknowledgedWal under(long activePolicy) {
+        return new AcknowledgedWal(position, epoch, promotionId, activePolicy);
     }
 
     /** Returns true if these commits belonged to the cluster's history when the cluster was allowed to leave it. */
     public boolean isAbandonedIn(ClusterState state) {
-        if (isForeignTo(state)) {
-            // A quorum recovery also abandons the promotions that only the lost majority knew.
+        if (isForeignTo(state) || policy > state.policies().activeNumber()) {
+            // A quorum recovery also abandons the promotions and policies that only the lost majority knew.
             return epoch.recovery() < state.recovery();
         }
         WalHistory history = wholeHistory(state);

@@ -8,9 +8,11 @@ import io.quorate.consensus.command.Transition;
 import io.quorate.consensus.model.Acknowledgements;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.LoggedDecision;
+import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -23,10 +25,11 @@ public final class AcknowledgementTransitions {
     /** Advances the position. A delayed renewal neither moves it back nor restores it after the database was replaced. */
     static Acknowledgements renewed(ClusterState state, Optional<WalPosition> acknowledged) {
         Acknowledgements known = state.acknowledgements();
-        Optional<WalPosition> next = acknowledged.filter(
-                position -> state.primary().map(Promotion::timeline).equals(Optional.of(position.timeline()))
-                        && !known.abandoned().contains(position.timeline())
-                        && known.position().map(position::reaches).orElse(true));
+        Optional<Timeline> newest =
+                state.history().stream().map(Promotion::timeline).reduce((earlier, later) -> later);
+        Optional<WalPosition> next = acknowledged.filter(position -> newest.equals(Optional.of(position.timeline()))
+                && !known.abandoned().contains(position.timeline())
+                && known.position().map(position::reaches).orElse(true));
         return next.isPresent() ? known.withPosition(next) : known;
     }
 
@@ -39,10 +42,29 @@ public final class AcknowledgementTransitions {
                 .orElse(state.acknowledgements());
     }
 
+    /** Marks the new timeline if a node has reported a later position between the grant and the promotion. */
+    static Acknowledgements promoted(ClusterState state, Promotion promotion) {
+        Acknowledgements known = state.acknowledgements();
+        return known.position()
+                        .filter(position -> position.lsn().isAfter(promotion.forkLsn()))
+                        .isPresent()
+                ? known.withIncomplete(promotion.timeline())
+                : known;
+    }
+
+    /** Forgets that members which have left kept any commits, because another machine can take their names. */
+    static Acknowledgements without(Acknowledgements known, Collection<NodeId> departed) {
+        Acknowledgements rest = known;
+        for (NodeId node : departed) {
+            rest = rest.withKept(node, false);
+        }
+        return rest;
+    }
+
     static Transition recordKept(ClusterState state, RecordKeptWal command) {
         return state.members().containsKey(command.node())
                 ? Transition.applied(state.change()
-                        .acknowledgements(command.appliedTo(state.acknowledgements()))
+                        .acknowledgements(command.appliedTo(renewed(state, command.position())))
                         .build())
                 : Transition.rejected(
                         state, Rejection.Code.UNKNOWN_MEMBER, command.node() + " is not a cluster member");

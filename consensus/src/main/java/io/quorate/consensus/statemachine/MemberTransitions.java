@@ -63,6 +63,11 @@ final class MemberTransitions {
                 state.change()
                         .members(members)
                         .departed(departed(state, command.inPlaceOf()))
+                        .acknowledgements(AcknowledgementTransitions.without(
+                                state.acknowledgements(),
+                                isMove(state, command)
+                                        ? List.of()
+                                        : command.inPlaceOf().stream().toList()))
                         .lastRaftIncarnation(member.raftIncarnation())
                         .sync(isMove(state, command) && member.isData() ? nextRevision(state) : state.sync())
                         .build());
@@ -121,6 +126,8 @@ final class MemberTransitions {
                         .members(Layout.of(without(state, Optional.of(command.node())))
                                 .withoutMissingUpstreams())
                         .departed(departed(state, Optional.of(command.node())))
+                        .acknowledgements(
+                                AcknowledgementTransitions.without(state.acknowledgements(), List.of(command.node())))
                         .build());
     }
 

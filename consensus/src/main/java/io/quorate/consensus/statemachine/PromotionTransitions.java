@@ -83,6 +83,7 @@ final class PromotionTransitions {
         WalPosition fork = new WalPosition(command.timeline(), command.forkLsn());
         StateBuilder next = state.change()
                 .history(appended(state.history(), promotion))
+                .acknowledgements(AcknowledgementTransitions.promoted(state, promotion))
                 .unreported(without(state.unreported(), promotion.timeline()))
                 .lease(state.lease().map(lease -> lease.withFirstPosition(fork)));
         endOvertakenSwitchover(state, promotion, next);

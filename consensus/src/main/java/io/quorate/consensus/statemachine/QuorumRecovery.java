@@ -128,7 +128,10 @@ public final class QuorumRecovery {
                 .lastEpoch(epoch)
                 .lastTimeline(Optional.of(new ReservedTimeline(epoch, beyondGap(last))))
                 .unreported(unreported(last))
-                .acknowledgements(AcknowledgementTransitions.abandoned(last))
+                .acknowledgements(
+                        absent.isEmpty()
+                                ? base.acknowledgements()
+                                : AcknowledgementTransitions.without(AcknowledgementTransitions.abandoned(last), lost))
                 .sync(Optional.empty())
                 .pause(new PauseState(
                         PauseState.Kind.RUNNING,

@@ -204,6 +204,29 @@ class AcknowledgementTransitionsTest {
                 .isEmpty();
     }
 
+    @Test
+    void the_position_of_a_contradicted_node_blocks_the_election_or_marks_its_promotion() {
+        RecordKeptWal report = new RecordKeptWal(NODE_A, true, Optional.empty(), Optional.of(ACKNOWLEDGED));
+        expire();
+        assertThat(ClusterStateMachine.apply(state, report).state().acknowledgedBeyond(REVERTED))
+                .isPresent();
+
+        apply(election(REVERTED));
+        apply(report);
+        promote(REVERTED);
+        assertThat(state.acknowledgements().incomplete()).containsExactly(new Timeline(3));
+    }
+
+    @Test
+    void an_election_under_async_does_not_abandon_the_commits_of_a_forgotten_later_policy() {
+        state = state.change().settings(ClusterStates.ASYNC).build();
+        expire();
+        apply(election(REVERTED));
+        promote(REVERTED);
+
+        assertThat(OWN.under(1).isLostIn(state)).isTrue();
+    }
+
     private void assertAbandoned() throws CodecException {
         ClusterState stored = StateCodec.decode(StateCodec.encode(state));
         assertThat(stored.acknowledgements().position()).isEmpty();

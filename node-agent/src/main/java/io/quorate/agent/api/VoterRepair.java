@@ -67,7 +67,8 @@ record VoterRepair(OperatorCommands commands, RepairVoter command) {
                     new RecordKeptWal(
                             member.id(),
                             isLost || isUndecided,
-                            kept.incompleteTimeline(state).filter(unused -> isLost)),
+                            kept.incompleteTimeline(state).filter(unused -> isLost),
+                            Optional.of(kept.position()).filter(unused -> isUndecided && !isLost)),
                     next -> JoinReply.getDefaultInstance());
         });
     }

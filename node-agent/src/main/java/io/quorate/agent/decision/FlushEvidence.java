@@ -131,6 +131,8 @@ public record FlushEvidence(WalPosition position, String source) {
         return Stream.concat(responses.entrySet().stream(), reported)
                 .distinct()
                 .filter(standby -> !view.state().isInMaintenance(standby.getKey()))
+                // The timeline of a node with a lost history can have the same number but other contents.
+                .filter(standby -> !view.state().acknowledgements().keptBy().contains(standby.getKey()))
                 .map(standby -> new FlushEvidence(standby.getValue(), "standby " + standby.getKey()));
     }
 }

@@ -7,6 +7,7 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalHistory;
 import java.util.Optional;
 
 /**
@@ -31,10 +32,31 @@ public final class LastCopy {
         return acknowledged(view)
                 .filter(unused -> view.isCaughtUp() && !isLastPrimaryByForce(view))
                 .filter(own -> own.isLostIn(view.state())
+                        || (isRecorded(view) && own.isForeignTo(view.state()))
                         || (LineageEvaluation.reportedFork(view)
                                         .filter(own.position().lsn()::isAfter)
                                         .isPresent()
                                 && !own.isAbandonedIn(view.state())));
+    }
+
+    /** Returns true if only the Raft log still knows of the commits, for example because the data directory was moved. */
+    static boolean isKeptWithoutRecord(NodeView view) {
+        return isRecorded(view)
+                && view.isCaughtUp()
+                && acknowledged(view).isEmpty()
+                && view.server()
+                        .position()
+                        .flatMap(end -> view.state()
+                                .walHistory()
+                                .newest()
+                                .map(tip -> view.state().relationTo(tip, end)))
+                        .filter(relation -> relation == WalHistory.Relation.DIVERGED
+                                || LineageEvaluation.isReportedAsDiverged(view))
+                        .isPresent();
+    }
+
+    private static boolean isRecorded(NodeView view) {
+        return view.state().acknowledgements().keptBy().contains(view.self());
     }
 
     /** Returns true if an operator has chosen the history of another node that refuses its rewind. */
@@ -88,10 +110,13 @@ public final class LastCopy {
                         .isPresent();
     }
 
+    /** Ignores a promotion that a later election has bypassed. */
     private static Optional<Promotion> foreignPromotionAfter(ClusterState state, Timeline timeline) {
         return state.history().stream()
                 .filter(promotion ->
                         promotion.isForeign() && promotion.timeline().isAfter(timeline))
+                .filter(promotion ->
+                        !AcknowledgedWal.after(promotion, promotion.forkLsn()).isMissingFrom(state))
                 .reduce((earlier, later) -> later);
     }
 }

@@ -100,6 +100,7 @@ final class StandbyRules {
                     facts -> facts.server() == Server.REFUSING
                             && facts.is(Fact.PRIMARY_RECORDED)
                             && !facts.is(Fact.DOUBTED)
+                            && facts.lineage() != Lineage.LOST_BY_PRIMARY
                             && facts.receiver() == Receiver.ELSEWHERE,
                     NodeAction.FOLLOW),
             new NodeRule(

@@ -39,6 +39,7 @@ import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PolicyLog;
 import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.ReasonFields;
 import io.quorate.consensus.model.ReservedTimeline;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.Vacancy;
@@ -318,6 +319,36 @@ class LostWalTest {
 
         assertThat(obstacle.reason()).endsWith("waiting for node-a");
         assertThat(obstacle.hint().commands()).containsExactly("clusterctl failover --to node-b");
+    }
+
+    @Test
+    void a_chosen_foreign_history_is_still_kept_if_an_election_bypasses_its_promotion() {
+        ClusterState state = forkedAtRenewal(NODE_B, "the lease of node-a expired");
+        Promotion forced = new Promotion(
+                EPOCH, 2, NODE_A, new Timeline(3), TIMELINE, LATER.lsn(), "", 0, 7, true, ReasonFields.NONE);
+        Promotion elected = new Promotion(EPOCH.next(), 1, NODE_B, new Timeline(4), TIMELINE, RENEWED.lsn(), "", 0);
+
+        assertThat(lineageWith(
+                        LATER,
+                        5,
+                        state.change()
+                                .history(List.of(state.history().get(0), forced, elected))
+                                .build()))
+                .isEqualTo(NodeFacts.Lineage.LOST_BY_PRIMARY);
+    }
+
+    @Test
+    void a_recorded_refusal_outlasts_the_record_of_the_node() {
+        ClusterState state = forkedAtRenewal(NODE_B, "the lease of node-a expired")
+                .change()
+                .acknowledgements(Acknowledgements.NONE.withKept(NODE_A, true))
+                .build();
+
+        assertThat(LineageEvaluation.read(view(NODE_A, state, server(NODE_A))))
+                .isEqualTo(NodeFacts.Lineage.LOST_BY_PRIMARY);
+        assertThat(LostWal.obstacle(
+                        view(NODE_A, state, server(NODE_A).position(RENEWED).replayed(RENEWED.lsn()))))
+                .isEmpty();
     }
 
     private NodeFacts.Lineage lineageWith(WalPosition acknowledged, long promotionId, ClusterState state) {

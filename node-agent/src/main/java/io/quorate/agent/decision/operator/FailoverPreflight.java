@@ -4,6 +4,7 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
+import io.quorate.consensus.model.Acknowledgements;
 import io.quorate.consensus.model.NodeId;
 import java.util.List;
 import java.util.Optional;
@@ -58,7 +59,8 @@ public final class FailoverPreflight {
 
     /** Returns true for a node to which no switchover is possible, because it has another history. */
     private static boolean keepsLostCommits(ClusterView view, NodeId node) {
-        return view.fresh(node).filter(NodeStatus::isRewindRefused).isPresent();
+        return view.state().formatVersion() >= Acknowledgements.FORMAT
+                && view.fresh(node).filter(NodeStatus::isRewindRefused).isPresent();
     }
 
     private static boolean isHealthy(ClusterView view, NodeId holder) {

@@ -30,7 +30,7 @@ public final class FlushedWalFile implements AutoCloseable {
     private static final Duration INTERVAL = Duration.ofSeconds(1);
     private static final Pattern RECORD =
             Pattern.compile("(\\S+) system=(\\d+) timeline=(\\d+) lsn=(\\S+) primary=(true|false)"
-                    + "(?: acknowledged=(\\d+):(\\S+) epoch=(\\d+) promotion=(-?\\d+))?\n");
+                    + "(?: acknowledged=(\\d+):(\\S+) epoch=(\\d+) promotion=(-?\\d+) policy=(\\d+))?\n");
 
     private final Path file;
     private final DurableFiles writer;
@@ -98,7 +98,8 @@ public final class FlushedWalFile implements AutoCloseable {
     /** Earlier agents cannot read this part, but it exists only in a storage format that they do not support. */
     private static String text(AcknowledgedWal wal) {
         return " acknowledged=" + wal.position().timeline() + ":"
-                + wal.position().lsn() + " epoch=" + wal.epoch().number() + " promotion=" + wal.promotionId();
+                + wal.position().lsn() + " epoch=" + wal.epoch().number() + " promotion=" + wal.promotionId()
+                + " policy=" + wal.policy();
     }
 
     private static FlushedWal parse(String text) {
@@ -115,7 +116,8 @@ public final class FlushedWalFile implements AutoCloseable {
                         .map(timeline -> new AcknowledgedWal(
                                 new WalPosition(new Timeline(Long.parseLong(timeline)), Lsn.parse(record.group(7))),
                                 new Epoch(Long.parseLong(record.group(8))),
-                                Long.parseLong(record.group(9)))));
+                                Long.parseLong(record.group(9)),
+                                Long.parseLong(record.group(10)))));
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.quorate.agent.observation.FlushedWal;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileFault;
 import io.quorate.agent.os.FileOwner;
+import io.quorate.consensus.model.AcknowledgedWal;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.WalPosition;
@@ -86,6 +87,19 @@ class DataIncarnationTest {
             Files.write(files.flushedWal(), damaged);
             assertThat(storedPosition()).isEmpty();
         }
+    }
+
+    @Test
+    void the_acknowledged_position_is_stored_with_the_flush_position() throws IOException {
+        WalPosition end = ClusterStates.position("1/3002000");
+        FlushedWal flushed = new FlushedWal(new Incarnation(incarnation.read().orElseThrow()), -7, end, true)
+                .withAcknowledged(
+                        new AcknowledgedWal(ClusterStates.position(1, "0/3000100"), ClusterStates.EPOCH, -5, 3));
+        incarnation.flushedWal().close();
+        incarnation.flushedWal().record(flushed);
+        incarnation.flushedWal().limitTo(end);
+
+        assertThat(storedPosition()).contains(flushed);
     }
 
     private Optional<FlushedWal> storedPosition() {
