@@ -86,6 +86,10 @@ public record ControlData(
         return Integer.parseInt(field(fields, "Database block size"));
     }
 
+    public long blocksPerSegment() {
+        return Long.parseLong(field(fields, "Blocks per segment of large relation"));
+    }
+
     public long walSegmentBytes() {
         return Long.parseLong(fields.getOrDefault("Bytes per WAL segment", DEFAULT_SEGMENT));
     }

@@ -1,9 +1,11 @@
 package io.quorate.agent.postgres.format;
 
+import io.quorate.consensus.model.Lsn;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -54,6 +56,23 @@ public final class HeapFiles {
     public static boolean isUsedPage(byte[] header) {
         ByteBuffer page = ByteBuffer.wrap(header).order(ByteOrder.nativeOrder());
         return page.getLong(0) != 0 || Short.toUnsignedInt(page.getShort(PAGE_LOWER)) > PAGE_HEADER_BYTES;
+    }
+
+    /** Returns whether the page with this header has items, and was last changed by WAL up to the given position. */
+    public static boolean isUnchangedSince(byte[] header, Lsn position) {
+        ByteBuffer page = ByteBuffer.wrap(header).order(ByteOrder.nativeOrder());
+        long lsn = ((long) page.getInt(0) << Integer.SIZE) | Integer.toUnsignedLong(page.getInt(4));
+        // An index build gives its pages the LSN 0 or 1 until it has logged them.
+        return lsn > 1 && lsn <= position.value() && Short.toUnsignedInt(page.getShort(PAGE_LOWER)) > PAGE_HEADER_BYTES;
+    }
+
+    /** Reads the header of the page at this offset. It consists of zeros beyond the end of the file. */
+    public static byte[] pageHeader(Path file, long offset) throws IOException {
+        ByteBuffer header = ByteBuffer.allocate(PAGE_HEADER_BYTES);
+        try (FileChannel channel = FileChannel.open(file)) {
+            channel.read(header, offset);
+        }
+        return header.array();
     }
 
     /** Receives the columns of one row, and returns true to end the scan. */

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.format;
 
+import io.quorate.agent.pki.Caller.Role;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -87,10 +88,7 @@ public final class StoredCatalog implements Catalog {
 
     @Override
     public void visitUnloggedTables(Database database, TableVisitor visitor) throws IOException {
-        Path home = directories(database).stream()
-                .filter(directory -> Files.exists(directory.resolve(RELATION_MAP)))
-                .findFirst()
-                .orElseThrow(() -> new IOException("could not find the directory of the database"));
+        Path home = home(database);
         Optional<Table> after = Optional.empty();
         do {
             NavigableSet<Table> tables = nextTables(home, database, after);
@@ -105,6 +103,32 @@ public final class StoredCatalog implements Catalog {
             }
             after = tables.size() == BATCH_TABLES ? Optional.of(tables.last()) : Optional.empty();
         } while (after.isPresent());
+    }
+
+    private Path home(Database database) throws IOException {
+        return directories(database).stream()
+                .filter(directory -> Files.exists(directory.resolve(RELATION_MAP)))
+                .findFirst()
+                .orElseThrow(() -> new IOException("could not find the directory of the database"));
+    }
+
+    /** Passes the first segment of each permanent relation of a database, or of each shared catalog for the OID 0. */
+    public void visitPermanentFiles(long databaseOid, Consumer<Path> visitor) throws IOException {
+        if (databaseOid == 0) {
+            mappedFiles(data.resolve("global")).values().forEach(visitor);
+            return;
+        }
+        for (Database database : databases()) {
+            if (database.oid() == databaseOid) {
+                Path home = home(database);
+                mappedFiles(home).values().forEach(visitor);
+                forEachRow(mappedFile(home, PG_CLASS), row -> {
+                    if (row.get(persistenceOffset) == 'p' && oid(row, RELFILENODE) != 0) {
+                        visitor.accept(file(row, home, database));
+                    }
+                });
+            }
+        }
     }
 
     /** Returns the next batch of unlogged tables. Reading {@code pg_class} once for each batch limits the memory. */
@@ -183,16 +207,21 @@ public final class StoredCatalog implements Catalog {
         return parent.resolve(Long.toString(database.oid()));
     }
 
-    /** Finds a catalog in the relation map, which has a magic number, a count, and pairs of OID and file number. */
     private static Path mappedFile(Path directory, long catalog) throws IOException {
-        Path file = directory.resolve(RELATION_MAP);
-        ByteBuffer map = ByteBuffer.wrap(Files.readAllBytes(file)).order(ByteOrder.nativeOrder());
-        for (int at = Long.BYTES; at + Long.BYTES <= map.limit(); at += Long.BYTES) {
-            if (oid(map, at) == catalog) {
-                return directory.resolve(Long.toString(oid(map, at + Integer.BYTES)));
-            }
+        return Optional.ofNullable(mappedFiles(directory).get(catalog))
+                .orElseThrow(() ->
+                        new IOException(directory.resolve(RELATION_MAP) + " has no entry for relation " + catalog));
+    }
+
+    /** Reads the relation map, which has a magic number, a count, and pairs of OID and file number. */
+    private static Map<Long, Path> mappedFiles(Path directory) throws IOException {
+        ByteBuffer map = ByteBuffer.wrap(Files.readAllBytes(directory.resolve(RELATION_MAP)))
+                .order(ByteOrder.nativeOrder());
+        Map<Long, Path> files = new HashMap<>();
+        for (int at = Long.BYTES; at + Long.BYTES <= map.limit() && oid(map, at) != 0; at += Long.BYTES) {
+            files.putIfAbsent(oid(map, at), directory.resolve(Long.toString(oid(map, at + Integer.BYTES))));
         }
-        throw new IOException(file + " has no entry for relation " + catalog);
+        return files;
     }
 
     private void forEachRow(Path table, Consumer<ByteBuffer> reader) throws IOException {

@@ -6,10 +6,11 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * A WAL record, decoded as far as recovery targets need it. The layouts are those of the transaction and WAL resource managers in
+ * A WAL record, decoded as far as recovery targets and rejoins need it. The layouts are those of
  * PostgreSQL 13 to 19.
  *
  * @param end where the next record can start
@@ -37,6 +38,10 @@ public record WalRecord(Lsn start, Lsn end, Kind kind, int info, int headerXid, 
         /** Starts the timeline of a promoted standby. A recovery from a backup starts its timeline with a shutdown checkpoint. */
         END_OF_RECOVERY,
         SWITCH,
+        FILE_CREATION,
+        TRUNCATION,
+        /** Creates or removes the directory of a database. */
+        DATABASE,
         OTHER;
 
         static Kind of(int resourceManager, int info) {
@@ -49,6 +54,16 @@ public record WalRecord(Lsn start, Lsn end, Kind kind, int info, int headerXid, 
                     case 0x90 -> END_OF_RECOVERY;
                     default -> OTHER;
                 };
+            }
+            if (resourceManager == 2) {
+                return switch (info & 0xF0) {
+                    case 0x10 -> FILE_CREATION;
+                    case 0x20 -> TRUNCATION;
+                    default -> OTHER;
+                };
+            }
+            if (resourceManager == 4) {
+                return DATABASE;
             }
             return switch (resourceManager == 1 ? info & 0x70 : -1) {
                 case 0x00, 0x30 -> COMMIT;
@@ -126,7 +141,7 @@ public record WalRecord(Lsn start, Lsn end, Kind kind, int info, int headerXid, 
     }
 
     public boolean hasTime() {
-        return kind != Kind.SWITCH && kind != Kind.OTHER;
+        return endsTransaction() || isCheckpoint() || kind == Kind.RESTORE_POINT || kind == Kind.END_OF_RECOVERY;
     }
 
     /** Returns the time at which the record was written. The time of a checkpoint is truncated to seconds. */
@@ -182,6 +197,38 @@ public record WalRecord(Lsn start, Lsn end, Kind kind, int info, int headerXid, 
         int at = subtransactionsAt();
         return has(HAS_SUBTRANSACTIONS)
                 && IntStream.rangeClosed(1, data.getInt(at)).anyMatch(index -> data.getInt(at + 4 * index) == xid);
+    }
+
+    /**
+     * The creation, truncation or removal of a relation's main fork.
+     *
+     * @param file the file node; 0, with tablespace 0, for all relations of the database
+     * @param firstBlock the first block that a truncation removes, and otherwise -1
+     */
+    public record StorageChange(long tablespace, long database, long file, long firstBlock) {}
+
+    public List<StorageChange> storageChanges() {
+        if (endsTransaction() && has(HAS_RELATIONS)) {
+            int at = skip(subtransactionsAt(), HAS_SUBTRANSACTIONS, 4);
+            return IntStream.range(0, data.getInt(at))
+                    .mapToObj(index -> change(at + 4 + 12 * index, -1))
+                    .toList();
+        }
+        // The conditions select the main fork.
+        return switch (kind) {
+            case FILE_CREATION -> data.getInt(12) == 0 ? List.of(change(0, -1)) : List.of();
+            case TRUNCATION -> (data.getInt(16) & 1) != 0 ? List.of(change(4, unsigned(0))) : List.of();
+            case DATABASE -> List.of(new StorageChange(0, unsigned(0), 0, -1));
+            default -> List.of();
+        };
+    }
+
+    private StorageChange change(int at, long firstBlock) {
+        return new StorageChange(unsigned(at), unsigned(at + 4), unsigned(at + 8), firstBlock);
+    }
+
+    private long unsigned(int at) {
+        return Integer.toUnsignedLong(data.getInt(at));
     }
 
     private int subtransactionsAt() {

@@ -66,6 +66,8 @@ class FileFormatsIT {
         sql(
                 "CREATE ROLE reader LOGIN; CREATE ROLE chief SUPERUSER; CREATE TABLE dropped (i int)",
                 "CREATE SCHEMA s; CREATE UNLOGGED TABLE s.filled (i int); CREATE UNLOGGED TABLE s.emptied (i int)",
+                "CREATE DATABASE gone",
+                "CREATE TABLE shrunk AS SELECT generate_series(1, 300) i; DELETE FROM shrunk WHERE i > 1",
                 "SELECT pg_create_physical_replication_slot('physical', true)",
                 "SELECT pg_create_logical_replication_slot('logical', 'pgoutput')",
                 "SELECT pg_switch_wal()");
@@ -75,6 +77,9 @@ class FileFormatsIT {
         sql(
                 "BEGIN; SAVEPOINT s; DROP TABLE dropped; PREPARE TRANSACTION 'p'",
                 "COMMIT PREPARED 'p'",
+                "VACUUM shrunk",
+                "TRUNCATE shrunk",
+                "DROP DATABASE gone",
                 "BEGIN; CREATE ROLE aborted; ROLLBACK",
                 "SELECT pg_create_restore_point('point')",
                 "CHECKPOINT",
@@ -193,11 +198,24 @@ class FileFormatsIT {
             case END_OF_RECOVERY ->
                 "\\S+ END_OF_RECOVERY .* prev tli " + record.previousTimeline() + "; time "
                         + RECORD_TIME.format(record.time()) + ".*";
+            case FILE_CREATION ->
+                "Storage CREATE .*"
+                        + record.storageChanges().stream()
+                                .map(change -> "/" + change.file())
+                                .findFirst()
+                                .orElse("_\\w+");
+            case TRUNCATION ->
+                "Storage TRUNCATE .*/" + record.storageChanges().get(0).file() + " to "
+                        + record.storageChanges().get(0).firstBlock() + " blocks.*";
+            case DATABASE -> "Database .*/" + record.storageChanges().get(0).database() + "\\b.*";
             case SWITCH -> "\\S+ SWITCH *";
             case OTHER -> "(?!Transaction (COMMIT|ABORT)|\\S+ (CHECKPOINT_[SO]|SWITCH|RESTORE|END_OF)).*";
         };
         assertThat(description).matches(expected);
         if (record.endsTransaction()) {
+            assertThat(record.storageChanges().isEmpty()).isNotEqualTo(description.contains("rels: "));
+            record.storageChanges()
+                    .forEach(change -> assertThat(description).contains(change.database() + "/" + change.file()));
             int next = record.transaction() + 1;
             assertThat(record.hasSubtransaction(next)).isEqualTo(description.contains("subxacts: " + next));
         }
@@ -245,6 +263,10 @@ class FileFormatsIT {
     }
 
     private static String dump(Timeline timeline, List<WalRecord> records) {
+        // Only the end of a long output is kept.
+        if (records.size() > 30) {
+            return dump(timeline, records.subList(0, 30)) + "\n" + dump(timeline, records.subList(30, records.size()));
+        }
         return run(
                 "pg_waldump",
                 "--timeline=" + timeline.number(),
