@@ -252,6 +252,12 @@ public enum ProblemCode {
                             + " to discard the primary's later writes instead, run 'clusterctl failover --to NODE'",
                     "clusterctl reinit NODE",
                     "clusterctl failover --to NODE")),
+    RELATION_DATA_MISSING(
+            ProblemSeverity.WRITES_MISSING,
+            "a rewind found table or index data that the primary has lost",
+            Hint.of(
+                    "NODE may have the last copy: switch over to a standby with intact files, or copy the retained files to the stopped primary, as \"Damaged table files\" in the manual describes; only then remove them with 'clusterctl retained delete'",
+                    "clusterctl retained list")),
     TABLESPACE_SHARED(ProblemSeverity.NODE, "a tablespace shares a directory with retained data", Hints.AGENT_LOG),
     RETAINED_DATA_UNREADABLE(
             ProblemSeverity.NODE, "could not inspect the retained WAL and data directories", Hints.AGENT_LOG),
@@ -409,6 +415,12 @@ public enum ProblemCode {
             ProblemSeverity.NODE,
             "a configuration file of PostgreSQL is invalid",
             Hint.of("correct the file, then run 'clusterctl reload'", "clusterctl reload")),
+    DATA_DAMAGED(
+            ProblemSeverity.NODE,
+            "table or index files are damaged",
+            Hint.of(
+                    "if another node has intact files, make it the primary and run 'clusterctl reinit NODE'; otherwise see \"Damaged table files\" in the manual",
+                    "clusterctl reinit NODE")),
     PROGRAMS_UNAVAILABLE(
             ProblemSeverity.NODE,
             "the agent cannot start PostgreSQL's programs",

@@ -1,6 +1,7 @@
 package io.quorate.client.check;
 
 import io.quorate.client.check.Finding.Judgement;
+import io.quorate.common.ProblemCode;
 import io.quorate.common.status.MemberHealth;
 import io.quorate.common.status.MemberRole;
 import io.quorate.common.status.MemberState;
@@ -8,6 +9,7 @@ import io.quorate.common.status.MemberView;
 import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberStatus;
+import java.util.Optional;
 
 /** The checks of one node that are based on the cluster status. */
 final class StateChecks {
@@ -17,6 +19,15 @@ final class StateChecks {
         MemberView view = MemberView.of(member);
         if (view.state().isEmpty()) {
             return Judgement.unknown("the state of the node is unknown");
+        }
+        Optional<Judgement> lastCopy = status.getProblemsList().stream()
+                .filter(problem -> problem.getNode().equals(view.name())
+                        && ProblemCode.of(problem.getCode()) == ProblemCode.RELATION_DATA_MISSING)
+                .map(problem -> Judgement.critical(problem.getWhat() + "; "
+                        + ProblemCode.RELATION_DATA_MISSING.hint(view.name()).text()))
+                .findFirst();
+        if (lastCopy.isPresent()) {
+            return lastCopy.get();
         }
         MemberState state = view.state().get();
         return switch (state) {

@@ -66,6 +66,15 @@ record BackupAssignment(NodeId self, ClusterState state, Map<NodeId, SeenStatus>
                         .isPresent();
     }
 
+    /** Returns true if any other node reports damage. pgBackRest chooses the standby itself, so none may then be used. */
+    boolean hasDamagedStandby() {
+        return statuses.values().stream()
+                .map(SeenStatus::status)
+                .anyMatch(status -> !status.node().equals(self)
+                        && state.members().containsKey(status.node())
+                        && status.remarks().reportsDamage());
+    }
+
     /** Returns true if the primary reports a backup of the cluster's current data. */
     boolean hasCurrentBackup() {
         return primary()

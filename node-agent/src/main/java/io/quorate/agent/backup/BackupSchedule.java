@@ -367,7 +367,11 @@ public final class BackupSchedule implements AutoCloseable {
         return phases -> {
             try {
                 return server.runBackup(
-                        plan, assignment.previousSystemIdentifiers(), type, watcher(plan, phases), STALL_TIMEOUT);
+                        assignment.hasDamagedStandby() ? plan.fromPrimary() : plan,
+                        assignment.previousSystemIdentifiers(),
+                        type,
+                        watcher(plan, phases),
+                        STALL_TIMEOUT);
             } catch (IOException e) {
                 repository.inspectSoon();
                 throw e;

@@ -27,6 +27,7 @@ import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;
+import io.quorate.agent.postgres.health.KnownDamage;
 import io.quorate.agent.postgres.progress.Checkpoints;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.TimelineHistory;
@@ -304,6 +305,9 @@ public final class ServerBackups {
                                 + ". It does not count for retention, and older backups were kept");
             }
             String done = "created backup " + made.label() + (isFromStandby ? " from a standby" : "");
+            if (!new KnownDamage(context).issues().isEmpty()) {
+                return Optional.of(done + "; no backup expires while the primary has damaged table or index files");
+            }
             if (isExpirySuspended(made.system())) {
                 return Optional.of(done + "; no backup expires until a verification succeeds");
             }

@@ -93,6 +93,11 @@ public final class HealthMonitor implements AutoCloseable {
         ClusterState state = views.get().state();
         server.ifPresent(health -> health.poll(state.isBootstrapped() && !state.isInMaintenance(self)));
         ClusterView view = views.get();
+        server.ifPresent(health -> health.checkDamage(view.statuses().keySet().stream()
+                .flatMap(node ->
+                        view.fresh(node).flatMap(status -> status.remarks().health()).stream())
+                .flatMap(report -> report.missingData().stream())
+                .toList()));
         view.fresh(self).flatMap(status -> status.remarks().health()).ifPresent(report -> logChanges(report.issues()));
         fullDisk.requestIfDue(view.state(), DiskSwitchover.target(view, self), BEFORE_SWITCHOVER);
         failback.requestIfDue(

@@ -34,6 +34,13 @@ public record ClusterView(ClusterState state, Map<NodeId, SeenStatus> statuses, 
         return seen(node).filter(seen -> seen.isFresh(reachableWithin)).map(SeenStatus::status);
     }
 
+    /** Returns whether the node's latest status reports damaged table or index files. */
+    public boolean isDamaged(NodeId node) {
+        return seen(node)
+                .filter(seen -> seen.status().remarks().reportsDamage())
+                .isPresent();
+    }
+
     public Optional<SeenStatus> seen(NodeId node) {
         return Optional.ofNullable(statuses.get(node));
     }

@@ -7,23 +7,38 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The result of a node's health checks of its PostgreSQL server and disks. Neither the lease nor an election depends on
- * it.
+ * The result of a node's health checks of its PostgreSQL server and disks. The lease does not depend on it, and
+ * an election uses it only to order candidates with the same WAL.
  *
  * @param isServerChecked false until the running server has been checked for the first time
  * @param issues the issues found, most severe first
  * @param xidAge the age of the oldest unfrozen transaction ID in any database
  * @param multixactAge the age of the oldest multixact ID in any database
+ * @param missingData what this node lacks, and its recent findings about other nodes, which then verify and remember them
  */
 public record HealthReport(
-        boolean isServerChecked, List<HealthIssue> issues, Optional<Long> xidAge, Optional<Long> multixactAge) {
+        boolean isServerChecked,
+        List<HealthIssue> issues,
+        Optional<Long> xidAge,
+        Optional<Long> multixactAge,
+        List<MissingData> missingData) {
     public static final HealthReport UNCHECKED = new HealthReport(false, List.of(), Optional.empty(), Optional.empty());
 
     public HealthReport {
+        missingData = List.copyOf(missingData);
         issues = issues.stream()
                 .distinct()
                 .sorted(Comparator.comparing(HealthIssue::condition))
                 .toList();
+    }
+
+    public HealthReport(
+            boolean isServerChecked, List<HealthIssue> issues, Optional<Long> xidAge, Optional<Long> multixactAge) {
+        this(isServerChecked, issues, xidAge, multixactAge, List.of());
+    }
+
+    public HealthReport withMissingData(List<MissingData> found) {
+        return new HealthReport(isServerChecked, issues, xidAge, multixactAge, found);
     }
 
     public HealthReport and(List<HealthIssue> more) {
@@ -35,7 +50,7 @@ public record HealthReport(
     }
 
     private HealthReport with(Stream<HealthIssue> others) {
-        return new HealthReport(isServerChecked, others.toList(), xidAge, multixactAge);
+        return new HealthReport(isServerChecked, others.toList(), xidAge, multixactAge, missingData);
     }
 
     public Optional<HealthIssue> first(Effect effect) {

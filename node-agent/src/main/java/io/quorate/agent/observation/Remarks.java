@@ -98,6 +98,11 @@ public record Remarks(
         return new Remarks(cause, problems, notes, isRestartPending, backups, health, operations, report);
     }
 
+    /** Returns whether the node knows of checksum failures or missing relation data. */
+    public boolean reportsDamage() {
+        return health.filter(report -> report.has(HealthCondition.DATA_DAMAGED)).isPresent();
+    }
+
     /** Returns the note about the progress of the long operation that is running. */
     public Optional<String> progress() {
         return notes.stream()

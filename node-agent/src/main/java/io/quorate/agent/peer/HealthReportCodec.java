@@ -3,9 +3,14 @@ package io.quorate.agent.peer;
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthIssue;
 import io.quorate.agent.observation.HealthReport;
+import io.quorate.agent.observation.MissingData;
+import io.quorate.agent.observation.RelationPath;
+import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.HealthEffect;
 import io.quorate.proto.v1.HealthFigures;
 import io.quorate.proto.v1.HealthFinding;
+import io.quorate.proto.v1.MissingRelationData;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -27,6 +32,12 @@ final class HealthReportCodec {
                         .setDetail(issue.detail())));
         report.xidAge().ifPresent(message::setXidAge);
         report.multixactAge().ifPresent(message::setMultixactAge);
+        report.missingData()
+                .forEach(missing -> message.addMissingData(MissingRelationData.newBuilder()
+                        .setNode(missing.node().name())
+                        .setPath(missing.path().text())
+                        .setOffset(missing.offset())
+                        .setUnchangedSinceLsn(missing.unchangedSince().value())));
         return message.build();
     }
 
@@ -52,6 +63,14 @@ final class HealthReportCodec {
                 message.getServerChecked(),
                 issues,
                 message.hasXidAge() ? Optional.of(message.getXidAge()) : Optional.empty(),
-                message.hasMultixactAge() ? Optional.of(message.getMultixactAge()) : Optional.empty());
+                message.hasMultixactAge() ? Optional.of(message.getMultixactAge()) : Optional.empty(),
+                message.getMissingDataList().stream()
+                        .flatMap(missing -> RelationPath.parse(missing.getPath()).stream()
+                                .map(path -> new MissingData(
+                                        new NodeId(missing.getNode()),
+                                        path,
+                                        missing.getOffset(),
+                                        new Lsn(missing.getUnchangedSinceLsn()))))
+                        .toList());
     }
 }

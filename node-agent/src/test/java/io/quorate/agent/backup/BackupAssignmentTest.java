@@ -6,6 +6,8 @@ import static io.quorate.consensus.model.ClusterStates.NODE_C;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.observation.BackupReport;
+import io.quorate.agent.observation.HealthCondition;
+import io.quorate.agent.observation.HealthReport;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.peer.StatusBuilder;
@@ -49,6 +51,16 @@ class BackupAssignmentTest {
                 .filter(node -> of(node, standby(NODE_B, ClusterStates.SYSTEM_IDENTIFIER, silence))
                         .shouldVerifyBackups())
                 .toList();
+    }
+
+    @Test
+    void only_damage_on_another_node_keeps_the_backup_from_the_standbys() {
+        HealthReport report = HealthReport.UNCHECKED.and(List.of(HealthCondition.DATA_DAMAGED.issue("detail")));
+        SeenStatus damaged =
+                new SeenStatus(StatusBuilder.standby("node-b", "node-a").build().withHealth(report), Duration.ZERO);
+
+        assertThat(of(NODE_A, damaged).hasDamagedStandby()).isTrue();
+        assertThat(of(NODE_B, damaged).hasDamagedStandby()).isFalse();
     }
 
     @Test

@@ -4,15 +4,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthReport;
+import io.quorate.agent.observation.MissingData;
 import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.observation.RelationPath;
 import io.quorate.consensus.codec.CodecException;
+import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.NodeId;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class HealthReportCodecTest {
     private static final HealthReport REPORT = new HealthReport(
-            true, List.of(HealthCondition.XID_LIMIT.issue("database \"a\nb\"")), Optional.of(7L), Optional.of(0L));
+            true,
+            List.of(HealthCondition.XID_LIMIT.issue("database \"a\nb\"")),
+            Optional.of(7L),
+            Optional.of(0L),
+            List.of(new MissingData(
+                    new NodeId("node-b"),
+                    RelationPath.parse("pg_tblspc/7/PG_15_1/5/9.2").orElseThrow(),
+                    8192,
+                    new Lsn(9))));
 
     @Test
     void a_report_survives_the_wire_and_earlier_versions_find_its_text_among_the_problems() throws CodecException {

@@ -209,6 +209,10 @@ public record BackupPlan(
                 stanza, Optional.empty(), config, full, incremental, verification, keep, isFromStandby, timeout);
     }
 
+    public BackupPlan fromPrimary() {
+        return new BackupPlan(stanza, repository, config, full, incremental, verification, keep, false, timeout);
+    }
+
     /** Identifies the stanza and its repository among the nodes, without disclosing a path. */
     public String stanzaId() {
         String location = repository

@@ -23,16 +23,17 @@ public final class CloneSources {
 
     private CloneSources() {}
 
-    /** Returns the usable standbys, those that have replayed the most WAL first. A primary in the target's site is better than any remote standby. */
+    /** Returns the usable standbys, those that have replayed the most WAL first. An intact primary in the target's site is better than any remote standby. */
     public static List<NodeId> standbys(ClusterView view, NodeId target) {
         Layout layout = view.state().layout();
         boolean isPrimaryNear = view.holder()
-                .filter(primary -> layout.isInSite(primary, layout.siteOf(target)))
+                .filter(primary -> !view.isDamaged(primary) && layout.isInSite(primary, layout.siteOf(target)))
                 .isPresent();
         return view.dataMembersExcept(view.holder()).stream()
                 .map(Member::id)
                 .filter(node -> !isPrimaryNear || !layout.areRemote(node, target))
-                .filter(node -> refusal(view, target, node).isEmpty())
+                .filter(node ->
+                        !view.isDamaged(node) && refusal(view, target, node).isEmpty())
                 .sorted(Comparator.comparing((NodeId node) ->
                                 view.fresh(node).flatMap(NodeStatus::replayLsn).orElse(new Lsn(0)))
                         .reversed())
@@ -83,6 +84,9 @@ public final class CloneSources {
     private static Optional<String> obstacle(ClusterView view, NodeId standby) {
         if (!view.streamsFromPrimary(standby) && !isReconnecting(view, standby)) {
             return Optional.of("it is not streaming from the primary");
+        }
+        if (view.isDamaged(standby) && view.holder().filter(view::isDamaged).isEmpty()) {
+            return Optional.of("it has damaged table or index files");
         }
         NodeStatus status = view.fresh(standby).orElseThrow();
         if (status.leavesSync() || status.isInMaintenance()) {

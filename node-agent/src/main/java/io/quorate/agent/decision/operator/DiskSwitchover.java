@@ -43,6 +43,7 @@ public final class DiskSwitchover {
 
     private static boolean isFit(HealthReport health) {
         return health.isCurrent()
+                && !health.has(HealthCondition.DATA_DAMAGED)
                 && !health.has(HealthCondition.VOLUME_FULL)
                 && health.first(Effect.DISK_SPACE).isEmpty()
                 && health.first(Effect.NOT_REPLAYING).isEmpty();

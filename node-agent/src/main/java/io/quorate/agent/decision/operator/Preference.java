@@ -23,6 +23,9 @@ record Preference(ClusterView view, Candidacy candidacy) {
             return chosen + " would be preferred: it has more WAL than " + member.id()
                     + (view.streamsFromPrimary(member.id()) ? "" : ", which is not streaming");
         }
+        if (view.isDamaged(member.id()) && !view.isDamaged(chosen)) {
+            return chosen + " would be preferred: " + member.id() + " has damaged table or index files";
+        }
         if (Candidacy.usableSlots(view, chosen) > Candidacy.usableSlots(view, member.id())) {
             return chosen + " would be preferred: it has usable copies of more replication slots than " + member.id();
         }

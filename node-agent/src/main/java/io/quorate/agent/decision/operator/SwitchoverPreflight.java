@@ -62,7 +62,7 @@ public final class SwitchoverPreflight {
     /**
      * Checks whether a switchover to the target is possible.
      *
-     * @param target a cluster member, or empty to choose a standby: one that can catch up in time, then one with
+     * @param target a cluster member, or empty to choose a standby: one without known damage, then one that can catch up in time, then one with
      *     usable copies of the replication slots, then by site, then by highest priority, then by least WAL to replay, then by name
      */
     public static Preflight check(ClusterView view, Optional<NodeId> target) {
@@ -131,8 +131,8 @@ public final class SwitchoverPreflight {
 
     /** Orders the standbys from the best target to the worst. */
     static Comparator<Member> byRank(ClusterView view) {
-        return Comparator.comparing((Member member) ->
-                        CatchUpTime.obstacle(view, member.id()).isPresent())
+        return Comparator.comparing((Member member) -> view.isDamaged(member.id()))
+                .thenComparing(member -> CatchUpTime.obstacle(view, member.id()).isPresent())
                 .thenComparing(
                         member -> SlotProtection.obstacle(view, member.id()).isPresent())
                 .thenComparingInt(member -> Candidacy.siteRank(view.state(), member.id()))
@@ -157,6 +157,9 @@ public final class SwitchoverPreflight {
         CatchUpTime.obstacle(view, target.node())
                 .or(() -> SlotProtection.obstacle(view, target.node()))
                 .ifPresent(reason -> findings.add("the switchover would wait, because " + reason));
+        if (view.isDamaged(target.node())) {
+            findings.add(target.node() + " has damaged table or index files, so queries may fail or miss rows");
+        }
         return new Preflight.Ready(Optional.of(primary), target.node(), findings);
     }
 

@@ -148,6 +148,7 @@ public record PromotionCheck(
         ClusterState state = view().state();
         return Comparator.comparing(this::sharesHistory)
                 .thenComparing(this::end, SourceSurvey.BY_WAL)
+                .thenComparing(node -> !view().isDamaged(node))
                 .thenComparing(node -> status(node).bytesToReplay() <= StandbySelection.CAUGHT_UP_LAG_BYTES)
                 .thenComparingInt(node -> -Candidacy.siteRank(state, node))
                 .thenComparingInt(node -> state.latestMember(node).orElseThrow().priority())

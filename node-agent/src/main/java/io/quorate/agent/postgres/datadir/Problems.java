@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.datadir;
 
 import io.quorate.agent.observation.BackupReport;
+import io.quorate.agent.observation.MissingData;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.SlotReport;
 import io.quorate.agent.os.Progress;
@@ -28,6 +29,7 @@ public final class Problems {
     private final Map<String, List<Remark>> notes = new TreeMap<>();
     private final Map<String, ProgressNote> inProgress = new TreeMap<>();
     private Optional<Remark> serverError = Optional.empty();
+    private final Map<MissingData, Deadline> missingData = new LinkedHashMap<>();
     private boolean restartWaits;
     private BackupReport backups = BackupReport.NONE;
     private SlotReport slots = SlotReport.NONE;
@@ -50,6 +52,21 @@ public final class Problems {
     /** Reports a past problem for ten minutes, so that the user who caused it can still see the outcome. */
     public synchronized void reportTemporarily(Remark what) {
         past.put(what, Deadline.in(TEMPORARY_REPORT_TIME));
+    }
+
+    /** Includes a finding in the reports of the next minute, so that the node that it names learns of it. */
+    public synchronized void announce(MissingData found) {
+        if (missingData().stream()
+                        .filter(each -> each.node().equals(found.node()))
+                        .count()
+                < MissingData.MAX_FILES) {
+            missingData.put(found, Deadline.in(Duration.ofMinutes(1)));
+        }
+    }
+
+    public synchronized List<MissingData> missingData() {
+        missingData.values().removeIf(Deadline::hasPassed);
+        return List.copyOf(missingData.keySet());
     }
 
     /** Replaces the informational notes of a topic. */

@@ -215,6 +215,11 @@ public record ServerFiles(Path data, Path state) {
         return logDirectory().resolve("postgresql.log");
     }
 
+    /** Returns the record of the known damage to table and index files. */
+    public Path damage() {
+        return state.resolve("damage.txt");
+    }
+
     /** Returns the directory that retains what rewinds have discarded, with one subdirectory for each rewind. */
     public Path divergent() {
         return state.resolve("divergent");

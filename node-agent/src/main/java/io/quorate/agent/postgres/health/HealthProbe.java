@@ -37,12 +37,14 @@ public final class HealthProbe implements AutoCloseable {
     private final AccessCheck access;
     private final ReplicationCheck replication;
     private final LongSupplier nanoTime;
+    private final KnownDamage damage;
     private Optional<ServerSession> kept = Optional.empty();
     private long nextFileCheck;
     private List<HealthIssue> fileIssues = List.of();
     private long memberSegments;
 
-    public HealthProbe(ServerContext context, LongSupplier nanoTime) {
+    public HealthProbe(ServerContext context, KnownDamage damage, LongSupplier nanoTime) {
+        this.damage = damage;
         this.context = context;
         this.access = new AccessCheck(context);
         this.replication = new ReplicationCheck(nanoTime);
@@ -103,6 +105,7 @@ public final class HealthProbe implements AutoCloseable {
 
     private HealthReport check(ServerSession session, Row server) throws IOException, SQLException {
         boolean isInRecovery = server.isTrue(0);
+        damage.readStatistics(session);
         List<HealthIssue> issues = new ArrayList<>(access.run(session, Deadline.in(LIMIT)));
         replication.run(session, isInRecovery).ifPresent(issues::add);
         // A failed write is retried immediately, because a failure that lasts for 5s causes a switchover.
@@ -123,6 +126,7 @@ public final class HealthProbe implements AutoCloseable {
                     .ifPresent(issues::add);
         }
         memberSegments = WraparoundCheck.countMemberSegments(session);
+        damage.forgetRepaired(session);
         fileIssues = issues;
         nextFileCheck = nanoTime.getAsLong() + FILE_INTERVAL.toNanos();
     }

@@ -3,15 +3,18 @@ package io.quorate.agent.postgres.monitor;
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthIssue;
 import io.quorate.agent.observation.HealthReport;
+import io.quorate.agent.observation.MissingData;
 import io.quorate.agent.os.LockFile;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.health.HealthProbe;
+import io.quorate.agent.postgres.health.KnownDamage;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,19 +34,22 @@ public final class ServerHealth implements AutoCloseable {
 
     private final ServerContext context;
     private final LongSupplier nanoTime;
+    private final KnownDamage damage;
     private Optional<String> serverRun = Optional.empty();
     private HealthProbe probe;
     private long nextProbe;
     private long nextSpaceCheck;
     private volatile Result latest;
     private volatile List<HealthIssue> lowSpace = List.of();
+    private volatile List<HealthIssue> damaged = List.of();
 
     private record Result(HealthReport report, long at, String failure) {}
 
     public ServerHealth(ServerContext context, LongSupplier nanoTime) {
         this.context = context;
         this.nanoTime = nanoTime;
-        this.probe = new HealthProbe(context, nanoTime);
+        this.damage = new KnownDamage(context);
+        this.probe = new HealthProbe(context, damage, nanoTime);
         long now = nanoTime.getAsLong();
         this.nextProbe = now;
         this.nextSpaceCheck = now;
@@ -72,6 +78,23 @@ public final class ServerHealth implements AutoCloseable {
         checkSpace();
     }
 
+    /** Updates the known damage, given the findings in the reports of all nodes. Must be called by the polling thread. */
+    public void checkDamage(List<MissingData> reported) {
+        try {
+            for (MissingData found : reported) {
+                if (found.node().equals(context.settings().node())) {
+                    damage.learn(found);
+                }
+            }
+            damaged = damage.issues();
+        } catch (IOException e) {
+            damaged = Stream.concat(
+                            damaged.stream().filter(issue -> issue.condition() == HealthCondition.DATA_DAMAGED),
+                            Stream.of(HealthCondition.CHECK_FAILED.issue("could not check the known damage: " + e)))
+                    .toList();
+        }
+    }
+
     /**
      * Returns how long polling may pause while the probe has a session, because the next probe then also notices a
      * restart of the server. Must be called by the polling thread.
@@ -95,7 +118,7 @@ public final class ServerHealth implements AutoCloseable {
 
     private void forgetServer() {
         probe.close();
-        probe = new HealthProbe(context, nanoTime);
+        probe = new HealthProbe(context, damage, nanoTime);
         nextProbe = nanoTime.getAsLong();
         latest = new Result(HealthReport.UNCHECKED, nextProbe, NO_ANSWER);
     }
@@ -128,6 +151,10 @@ public final class ServerHealth implements AutoCloseable {
         Result result = latest;
         HealthReport report = result.report()
                 .and(lowSpace)
+                .and(damaged)
+                .withMissingData(Stream.concat(context.problems().missingData().stream(), damage.examples().stream())
+                        .distinct()
+                        .toList())
                 .and(context.problems().reported(ProgramCheck.TOPIC).stream()
                         .map(HealthCondition.PROGRAMS_UNAVAILABLE::issue)
                         .toList())

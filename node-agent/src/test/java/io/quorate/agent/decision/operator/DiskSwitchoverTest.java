@@ -70,7 +70,7 @@ final class DiskSwitchoverTest {
         return StatusBuilder.standby(name, "node-a").remarks(remarks(conditions));
     }
 
-    private static Remarks remarks(HealthCondition... conditions) {
+    static Remarks remarks(HealthCondition... conditions) {
         HealthReport report = new HealthReport(
                 true,
                 Stream.of(conditions).map(each -> each.issue("detail")).toList(),
