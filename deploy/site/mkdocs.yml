@@ -86,6 +86,7 @@ nav:
       - repair/raft-log.md
       - repair/lost-majority.md
       - repair/state-files.md
+      - repair/table-files.md
       - repair/retained-data.md
   - Reference:
       - reference/clusterctl.md

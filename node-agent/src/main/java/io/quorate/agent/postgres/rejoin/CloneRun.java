@@ -117,6 +117,7 @@ public final class CloneRun {
         context.rejoin().reached(Boundary.MOVED_ASIDE);
         swap.moveIntoPlace(context.files().cloning());
         context.rejoin().reached(Boundary.MOVED_INTO_PLACE);
+        context.writer().delete(context.files().damage());
         context.incarnation().renew();
         context.rejoin().reached(Boundary.INCARNATION_WRITTEN);
         context.rejoin().end();

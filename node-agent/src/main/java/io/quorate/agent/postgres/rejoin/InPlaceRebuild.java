@@ -98,6 +98,7 @@ final class InPlaceRebuild {
         killServerIn(work);
         layout.createDirectories(context.writer());
         clone.copy(backup, work, layout, stallLimit);
+        context.writer().delete(context.files().damage());
         context.rejoin().reached(Boundary.FENCE_RESTORED);
         killServerIn(work);
         new DataDirectorySwap(context).moveIntoPlace(work);

@@ -8,6 +8,7 @@ import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.fetch.RestoreCommand;
+import io.quorate.agent.postgres.health.KnownDamage;
 import io.quorate.agent.postgres.rejoin.RebuildRecord.Kind;
 import io.quorate.common.CloneOptions;
 import io.quorate.consensus.model.Layout;
@@ -181,8 +182,21 @@ final class RebuildRun {
                     : new PrimaryCheckedSource(context, source.get(), otherServers());
             new CloneRun(context, ownership).run(checked, primary, discards, start, stallLimit);
         }
+        if (candidate.kind != Kind.BACKUP) {
+            inheritDamage(candidate.node);
+        }
         record.afterCopyOf(candidate.kind).write(context.files().state(), context.writer());
         return true;
+    }
+
+    /** Keeps the copy of a damaged node from appearing to be intact. */
+    private void inheritDamage(NodeId source) throws IOException {
+        KnownDamage damage = new KnownDamage(context);
+        cluster.seen(source).flatMap(seen -> seen.status().remarks().health()).stream()
+                .flatMap(report -> report.missingData().stream())
+                .filter(missing -> missing.node().equals(source))
+                .forEach(damage::learn);
+        damage.issues().forEach(issue -> LOG.atWarn().log("the copy of {} has its damage: {}", source, issue.detail()));
     }
 
     private List<Upstream> otherServers() {

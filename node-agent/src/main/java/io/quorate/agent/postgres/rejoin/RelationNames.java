@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.rejoin;
 
+import io.quorate.agent.observation.RelationPath;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.session.ServerSession;
@@ -108,6 +109,10 @@ record RelationNames(Map<RelationFile, String> names) {
          * unless they have been rewritten.
          */
         private static final long FIRST_NORMAL_OID = 16384;
+
+        static RelationFile of(RelationPath path) {
+            return new RelationFile(path.tablespace(), path.database(), path.file());
+        }
 
         static RelationFile parse(String text) {
             String[] parts = text.split("/", -1);

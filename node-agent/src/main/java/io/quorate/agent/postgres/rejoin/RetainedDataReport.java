@@ -1,15 +1,18 @@
 package io.quorate.agent.postgres.rejoin;
 
+import io.quorate.agent.os.StateFile;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Problems;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.common.ProblemCode;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -17,6 +20,7 @@ import java.util.stream.Stream;
 public final class RetainedDataReport {
     private static final String WAL = "divergent WAL";
     private static final String DIRECTORIES = "moved directories";
+    private static final String RELATIONS = "missing relation data";
     private static final String DELETIONS = "unfinished deletions";
     private static final String HINT =
             " with 'clusterctl retained delete' ('clusterctl retained list' shows the names)";
@@ -42,6 +46,7 @@ public final class RetainedDataReport {
      */
     public void refresh() {
         try {
+            problems.report(RELATIONS, ProblemCode.RELATION_DATA_MISSING, missingOnSource());
             problems.note(WAL, ProblemCode.WAL_DISCARDED, wal());
             problems.note(DIRECTORIES, ProblemCode.DATA_DIRECTORY_RETAINED, directories());
             problems.note(DELETIONS, ProblemCode.DATA_DIRECTORY_RETAINED, unfinishedDeletions());
@@ -55,10 +60,24 @@ public final class RetainedDataReport {
         }
     }
 
+    private List<String> missingOnSource() throws IOException {
+        List<String> messages = new ArrayList<>();
+        for (Path item : retained.missingOnSource()) {
+            List<String> lost = StateFile.skipDamagedLines(
+                    item.resolve(RetainedRelations.LIST), StandardCharsets.UTF_8, Optional::of);
+            messages.add(ProblemCode.RELATION_DATA_MISSING.summary() + ": "
+                    + lost.stream().limit(MAX_LISTED).collect(Collectors.joining(", "))
+                    + (lost.size() > MAX_LISTED ? ", and " + (lost.size() - MAX_LISTED) + " more files" : "")
+                    + "; the files are retained in " + item
+                    + ", or in the previous data directory if they did not fit there");
+        }
+        return messages;
+    }
+
     private List<String> wal() throws IOException {
         List<RetainedRejoinData.RetainedCopy> existing = new ArrayList<>();
         for (RetainedRejoinData.RetainedCopy kept : retained.copies()) {
-            if (Files.exists(kept.wal())) {
+            if (Files.exists(kept.wal()) && !kept.hasOnlyRelations()) {
                 existing.add(kept);
             }
         }

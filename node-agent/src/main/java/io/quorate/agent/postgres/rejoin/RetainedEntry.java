@@ -32,7 +32,7 @@ public record RetainedEntry(
         UPGRADE,
         /** A major upgrade, a rollback, or a restore by an earlier agent version. The name does not show which. */
         REPLACEMENT,
-        /** The item is WAL that a rewind or a rebuild has discarded. */
+        /** The item is WAL or relation data that a rewind or a rebuild has discarded. */
         REWIND,
         /** The item is WAL that {@code archive_command} has refused. */
         ARCHIVING;

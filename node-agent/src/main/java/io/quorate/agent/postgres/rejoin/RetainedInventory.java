@@ -56,6 +56,14 @@ public final class RetainedInventory {
                 all.add(entry(name, copy.path(), Reason.REWIND, Optional.of(discarded(copy)), false));
             }
         }
+        for (Path path : rejoins.missingOnSource()) {
+            all.add(entry(
+                    RetainedRejoinData.nameOf(path),
+                    path,
+                    Reason.REWIND,
+                    Optional.of("table or index data that the primary has lost; this may be the last copy"),
+                    false));
+        }
         for (Path path : rejoins.beingDeleted()) {
             all.add(entry(RetainedRejoinData.nameOf(path), path, Reason.REWIND, Optional.empty(), true));
         }
@@ -86,6 +94,9 @@ public final class RetainedInventory {
     }
 
     private static String discarded(RetainedCopy copy) {
+        if (copy.hasOnlyRelations()) {
+            return "dropped or truncated relation data";
+        }
         return copy.summary().map(WalDescriptions::of).orElse("WAL whose summary could not be read");
     }
 

@@ -39,6 +39,14 @@ public final class RetainedRejoinData {
 
     private static final String DELETING = ".deleting";
 
+    /** Marks the name of a directory with relation data that the source of a rewind has lost. */
+    static final String MISSING = "-missing-";
+
+    /** Marks the name of a directory with the other relation data of a rewind that had no WAL to save. */
+    static final String WITHOUT_WAL = "-relations-";
+
+    private static final String FORK = "[0-9]+-[0-9a-f]+";
+
     private final ServerFiles files;
     private final DurableFiles writer;
     private final RetainedDataIndex index;
@@ -59,10 +67,17 @@ public final class RetainedRejoinData {
     /**
      * A directory with retained WAL, or with only a summary.
      *
-     * @param bytes the size of its files
      * @param text the content of its summary; empty if there is none
      */
-    record RetainedCopy(Path path, long bytes, String text, Removal removal) {
+    record RetainedCopy(Path path, String text, Removal removal) {
+        long bytes() throws IOException {
+            return bytesBelow(path);
+        }
+
+        boolean hasOnlyRelations() {
+            return name().contains(WITHOUT_WAL);
+        }
+
         /** Returns false for WAL that was discarded to follow a source, because its commits may have been acknowledged. */
         boolean isRemovable() {
             return holdsWal() && removal == Removal.QUOTA;
@@ -110,12 +125,25 @@ public final class RetainedRejoinData {
         List<RetainedCopy> found = new ArrayList<>();
         for (Path path : directories(
                 files.divergent(),
-                name -> DataDirectorySwap.TIMESTAMP.matcher(name).matches())) {
+                name -> name.matches(DataDirectorySwap.TIMESTAMP + "(" + WITHOUT_WAL + FORK + ")?"))) {
             Path summary = path.resolve(DivergenceSummary.FILE);
             String text = Files.exists(summary) ? read(summary) : "";
-            found.add(new RetainedCopy(path, bytesBelow(path), text, Removal.in(text)));
+            found.add(new RetainedCopy(path, text, Removal.in(text)));
         }
         return found;
+    }
+
+    private static long bytesOf(List<RetainedCopy> copies) throws IOException {
+        long bytes = 0;
+        for (RetainedCopy copy : copies) {
+            bytes += copy.bytes();
+        }
+        return bytes;
+    }
+
+    /** Returns the directories with relation data that a primary has lost. The quota neither counts nor removes them. */
+    List<Path> missingOnSource() throws IOException {
+        return directories(files.divergent(), name -> name.matches(DataDirectorySwap.TIMESTAMP + MISSING + FORK));
     }
 
     /** Returns the retained data directories, oldest first. */
@@ -165,7 +193,7 @@ public final class RetainedRejoinData {
      */
     void removeBeyondQuota(long moreBytes, Optional<Path> spared) throws IOException {
         List<RetainedCopy> copies = copies();
-        long total = moreBytes + copies.stream().mapToLong(RetainedCopy::bytes).sum();
+        long total = moreBytes + bytesOf(copies);
         for (RetainedCopy oldest : copies) {
             if (total <= quota) {
                 return;
@@ -173,16 +201,13 @@ public final class RetainedRejoinData {
             if (oldest.isRemovable() && !spared.equals(Optional.of(oldest.path()))) {
                 String why = "the copies of discarded WAL used " + total
                         + " bytes, more than postgres.divergent_wal_quota (" + quota + ")";
-                index.removed(oldest.name(), oldest.bytes(), why);
+                long bytes = oldest.bytes();
+                index.removed(oldest.name(), bytes, why);
                 remove(oldest.path());
                 LOG.atWarn()
                         .addKeyValue("operation", "rewind")
-                        .log(
-                                "removed the oldest copy of discarded WAL, {} ({} bytes): {}",
-                                oldest.path(),
-                                oldest.bytes(),
-                                why);
-                total -= oldest.bytes();
+                        .log("removed the oldest copy of discarded WAL, {} ({} bytes): {}", oldest.path(), bytes, why);
+                total -= bytes;
             }
         }
     }
@@ -190,7 +215,7 @@ public final class RetainedRejoinData {
     /** Returns the number of bytes that {@link #removeBeyondQuota} would free. */
     long removable(long moreBytes) throws IOException {
         List<RetainedCopy> copies = copies();
-        long total = moreBytes + copies.stream().mapToLong(RetainedCopy::bytes).sum();
+        long total = moreBytes + bytesOf(copies);
         long freed = 0;
         for (RetainedCopy oldest : copies) {
             if (total - freed <= quota) {

@@ -264,7 +264,7 @@ public final class RewindRun {
         }
         // The steps above read no data files of the source, so they run while it writes its checkpoint.
         awaitSourceCheckpoint(note);
-        prepare(state, note);
+        prepare(state, before.names(), note);
         context.rejoin().reached(Boundary.BEFORE_MARKER);
         context.rejoin().begin(operation(), state.map(RewindState::text));
         RewindProgram.Outcome outcome = runProgram(state, note);
@@ -307,7 +307,7 @@ public final class RewindRun {
                         + " does not fork at " + state.fork() + ". This node will be cloned");
             }
         }
-        prepare(Optional.of(state), note);
+        prepare(Optional.of(state), RelationNames.NONE, note);
         record(state.at(Stage.COPYING));
         RewindProgram.Outcome outcome = runProgram(Optional.of(state), note);
         outcome.requireSuccess();
@@ -358,7 +358,7 @@ public final class RewindRun {
      *
      * @param state empty if no fork is known, in which case pg_rewind is expected to find nothing to do
      */
-    private void prepare(Optional<RewindState> state, ProgressNote note)
+    private void prepare(Optional<RewindState> state, RelationNames names, ProgressNote note)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         times.begin("saving common WAL");
         note.show("saving the WAL since the last common checkpoint");
@@ -374,10 +374,17 @@ public final class RewindRun {
                 WalPosition end = state.get().end();
                 Lsn fork = state.get().fork().lsn();
                 TimelineHistory localHistory = new DivergentWal(context).historyOf(end.timeline());
+                ControlData control = control();
                 Lsn from =
-                        new CommonCheckpoint(context.files().wal(), source, localHistory, fork).earliestRedo(control());
+                        new CommonCheckpoint(context.files().wal(), source, localHistory, fork).earliestRedo(control);
                 source.fetchMissing(from, fork);
                 saved.save(source, localHistory, from, end.lsn());
+                times.begin("saving relation data");
+                note.show("saving the relation data that " + upstream.node() + " does not have");
+                new RewindComparison(context, upstream.node(), session, state.get(), stallLimit)
+                        .run(saved, control, names);
+                // The copies may have used the space.
+                RewindSpaceCheck.require(context, session);
             }
             new RescuedWal(context).hold(source.history(), source.segmentBytes(), step());
         }

@@ -12,10 +12,13 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.LongPredicate;
@@ -30,10 +33,11 @@ import java.util.stream.LongStream;
  * whatever lies beyond the target's file size. A second run copies the same blocks again, but it would trust the data that the first run appended,
  * which may be incomplete or may come from a source that has since lost it. The list is streamed, because there may be millions of files.
  */
-final class RelationSizes {
+public final class RelationSizes {
     private static final Pattern MAIN_FORK = Pattern.compile("([0-9]{1,10})(?:\\.([1-9][0-9]{0,8}))?");
     private static final String TABLESPACES = "pg_tblspc";
     private static final String END_OF_LIST = "";
+    private static final int BATCH_FILES = 5000;
 
     /** A directory with more files is compared with the list in several passes, each for a share of the keys. */
     private static final int KEYS_IN_MEMORY = 250_000;
@@ -63,6 +67,30 @@ final class RelationSizes {
             out.writeUTF(END_OF_LIST);
         }
         WalFiles.sync(list);
+    }
+
+    /** Receives the sizes of some files, by their paths relative to the data directory. */
+    @FunctionalInterface
+    public interface Visitor {
+        void visit(Map<String, Long> sizes) throws IOException, SQLException, OperationFailed, InterruptedException;
+    }
+
+    /** Passes the recorded sizes in batches. */
+    void visit(Visitor visitor) throws IOException, SQLException, OperationFailed, InterruptedException {
+        Map<String, Long> batch = new HashMap<>();
+        try (DataInputStream in = openList()) {
+            String unusedTablespaces = in.readUTF();
+            for (String directory = in.readUTF(); !directory.equals(END_OF_LIST); directory = in.readUTF()) {
+                for (String name = in.readUTF(); !name.equals(END_OF_LIST); name = in.readUTF()) {
+                    batch.put(directory + "/" + name, in.readLong());
+                    if (batch.size() == BATCH_FILES) {
+                        visitor.visit(batch);
+                        batch = new HashMap<>();
+                    }
+                }
+            }
+        }
+        visitor.visit(batch);
     }
 
     /** Truncates the files that have grown and removes those that are new, durably. Files that have shrunk are left for pg_rewind to extend. */

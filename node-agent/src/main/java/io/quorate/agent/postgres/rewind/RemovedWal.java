@@ -47,7 +47,7 @@ final class RemovedWal {
         fetch(List.of(name), (segment, file) -> {});
     }
 
-    private void fetch(List<String> names, ArchiveReader.Receiver receiver)
+    void fetch(List<String> names, ArchiveReader.Receiver receiver)
             throws IOException, OperationFailed, InterruptedException {
         if (!hasArchive()) {
             throw removed(

@@ -181,6 +181,12 @@ public final class SavedFiles {
         context.writer().copy(from, to);
     }
 
+    /** Passes the sizes of the relation files that {@link #save} has recorded. */
+    public void visitSizes(RelationSizes.Visitor visitor)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        sizes(existingDirectory().orElseThrow()).visit(visitor);
+    }
+
     private RelationSizes sizes(Path directory) {
         return new RelationSizes(context.files().data(), directory.resolve("relation_sizes"));
     }

@@ -17,7 +17,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -27,7 +26,7 @@ import java.util.stream.LongStream;
 
 /** Lists the WAL that the source server of a rewind has at one moment, and fetches segments from it. Segments are identified by number. */
 public final class SourceWal {
-    private static final int CHUNK_BYTES = 1 << 20;
+    static final int CHUNK_BYTES = 1 << 20;
     private static final Duration POLL = Duration.ofMillis(50);
 
     private final ServerContext context;
@@ -194,6 +193,14 @@ public final class SourceWal {
         return Files.exists(file) && Files.size(file) == segmentBytes;
     }
 
+    /** Reads a part of a segment. Returns empty if the source does not have the file. */
+    Optional<byte[]> chunk(String name, long offset) throws SQLException {
+        return session.bytes(
+                "SELECT pg_read_binary_file(?, ?::bigint, " + CHUNK_BYTES + ", true)",
+                "pg_wal/" + name,
+                Long.toString(offset));
+    }
+
     /** Copies a segment into {@code pg_wal}. It is marked as archived, because archiving it is the source's task. */
     void fetch(String name) throws IOException, SQLException {
         progress.accept("fetching WAL segment " + name + " from the primary");
@@ -204,11 +211,8 @@ public final class SourceWal {
                 if (Thread.currentThread().isInterrupted()) {
                     throw new InterruptedIOException("interrupted while fetching WAL segment " + name);
                 }
-                content.write(HexFormat.of()
-                        .parseHex(session.text(
-                                "SELECT encode(pg_read_binary_file(?, ?::bigint, " + CHUNK_BYTES + ", false), 'hex')",
-                                "pg_wal/" + name,
-                                Long.toString(offset))));
+                content.write(chunk(name, offset)
+                        .orElseThrow(() -> new SQLException("the primary has removed WAL segment " + name)));
             }
         }
         WalFiles.sync(part);

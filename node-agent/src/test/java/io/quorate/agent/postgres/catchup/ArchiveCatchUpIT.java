@@ -305,6 +305,7 @@ class ArchiveCatchUpIT {
     @Tag("slow")
     @Test
     void a_rewind_takes_the_wal_before_and_after_the_fork_from_the_archive() {
+        a.execute("CREATE TABLE dropped AS SELECT 1");
         a.execute("CHECKPOINT");
         String common = a.query(CURRENT_SEGMENT).get(0);
         writeSegments(a, 2);
@@ -318,11 +319,15 @@ class ArchiveCatchUpIT {
         awaitArchiver(a);
         assertThat(a.server().kill(LIMIT)).isTrue();
         promote(b, 3);
-        writeSegments(b, 12);
+        writeSegments(b, 2);
+        b.execute("DROP TABLE dropped");
+        writeSegments(b, 10);
         removeWal(b, a);
         configure(a, copy);
 
         a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
+
+        assertThat(a.server().context().problems().missingData()).isEmpty();
 
         servers.startStandby(a, b);
         assertReplicates(a, b);

@@ -225,7 +225,7 @@ class InterruptedRejoinIT {
         isPairHealthy = true;
     }
 
-    private void crashAgentAt(
+    static void crashAgentAt(
             TestServer node, Boundary boundary, Function<LocalPostgresServer, ActionResult<?>> operation)
             throws InterruptedException {
         CrashingAgent lost = CrashingAgent.at(boundary);

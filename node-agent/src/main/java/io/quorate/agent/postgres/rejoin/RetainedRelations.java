@@ -1,0 +1,241 @@
+package io.quorate.agent.postgres.rejoin;
+
+import io.quorate.agent.observation.RelationPath;
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.StateFile;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.rejoin.RelationNames.RelationFile;
+import io.quorate.agent.postgres.rewind.CloneRequired;
+import io.quorate.agent.postgres.rewind.WalFiles;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.WalPosition;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Retains the relation data that one rewind removes. All attempts of that rewind add to the same directories, and never
+ * replace a file, because an interrupted pg_rewind may have changed the original.
+ *
+ * <p>Data that the source has lost is an item of its own, which no version of the agent removes by itself. All other data
+ * is stored with the saved WAL, and expires with it.
+ */
+final class RetainedRelations {
+    static final String LIST = "files.txt";
+
+    private static final Logger LOG = LoggerFactory.getLogger(RetainedRelations.class);
+    private static final String RELATIONS = "relations";
+
+    private final ServerContext context;
+    private final RetainedRejoinData retained;
+    private final RelationNames names;
+    private final String missingSuffix;
+    private final Path expiring;
+    private final Set<Path> unsynced = new HashSet<>();
+
+    /**
+     * A file that is longer on this node than on the source.
+     *
+     * @param sourceBytes negative if the source does not have the file
+     */
+    record Excess(RelationPath path, long sourceBytes, long localBytes) {
+        boolean isWholeFile() {
+            return sourceBytes < 0;
+        }
+
+        long from() {
+            return Math.max(0, sourceBytes);
+        }
+
+        long bytes() {
+            return localBytes - from();
+        }
+    }
+
+    RetainedRelations(ServerContext context, long system, WalPosition fork, RelationNames names) throws IOException {
+        this.context = context;
+        this.retained = RetainedRejoinData.of(context);
+        this.names = names;
+        String rewind =
+                fork.timeline().number() + "-" + Long.toHexString(fork.lsn().value());
+        this.missingSuffix = RetainedRejoinData.MISSING + rewind;
+        String withoutWal = RetainedRejoinData.WITHOUT_WAL + rewind;
+        this.expiring = retained.copies().stream()
+                .filter(copy -> copy.name().endsWith(withoutWal)
+                        || (copy.holdsWal()
+                                && copy.summary()
+                                        .filter(summary ->
+                                                summary.divergence().fork().equals(fork)
+                                                        && summary.systemIdentifier()
+                                                                .equals(Long.toUnsignedString(system)))
+                                        .isPresent()))
+                .map(RetainedRejoinData.RetainedCopy::path)
+                .findFirst()
+                .orElseGet(() -> newItem(withoutWal));
+    }
+
+    private Path newItem(String suffix) {
+        return context.files().divergent().resolve(DataDirectorySwap.timestamp() + suffix);
+    }
+
+    /**
+     * Retains whole files, regardless of the quota.
+     *
+     * @throws CloneRequired if they do not fit, because a clone retains the whole data directory
+     */
+    void keepMissing(NodeId source, List<Excess> files) throws IOException, OperationFailed {
+        if (files.isEmpty()) {
+            return;
+        }
+        Path item = retained.missingOnSource().stream()
+                .filter(path -> path.toString().endsWith(missingSuffix))
+                .findFirst()
+                .orElseGet(() -> newItem(missingSuffix));
+        context.writer().makeDirectory(item);
+        Set<String> list = new LinkedHashSet<>(
+                StateFile.skipDamagedLines(item.resolve(LIST), StandardCharsets.UTF_8, Optional::of));
+        files.forEach(file -> list.add(describe(source, file)));
+        context.writer().write(item.resolve(LIST), String.join("\n", list) + "\n");
+        RetainedDataReport.of(context).refresh();
+        for (Excess file : files) {
+            keepWhole(file.path().text(), item, file.isWholeFile());
+        }
+        for (String directory : files.stream()
+                .filter(file ->
+                        file.isWholeFile() && RelationFile.of(file.path()).isCreatedByInitdb())
+                .map(file -> file.path().directory())
+                .distinct()
+                .toList()) {
+            // Catalogs are missing, so the whole directory may be. It is unusable without these files.
+            try (DirectoryStream<Path> others = Files.newDirectoryStream(
+                    context.files().data().resolve(directory), "{PG_VERSION,pg_filenode.map,*_init}")) {
+                for (Path other : others) {
+                    keepWhole(directory + "/" + other.getFileName(), item, false);
+                }
+            }
+        }
+        sync();
+        LOG.atError()
+                .addKeyValue("operation", "rewind")
+                .log("{} has lost data of {} relation files, which are retained in {}", source, files.size(), item);
+    }
+
+    private String describe(NodeId source, Excess file) {
+        return file.path()
+                + names.of(RelationFile.of(file.path()))
+                        .map(name -> " (" + name.replaceAll("\\p{Cc}", " ") + ")")
+                        .orElse("")
+                + (file.isWholeFile()
+                        ? " is missing"
+                        : " has " + file.sourceBytes() + " of " + file.localBytes() + " bytes")
+                + " on " + source;
+    }
+
+    private void keepWhole(String name, Path item, boolean mayLink) throws IOException, OperationFailed {
+        if (!keep(name, item.resolve(RELATIONS).resolve(name), 0, mayLink)) {
+            throw new CloneRequired("cannot rewind: the primary has lost data of " + name
+                    + ", and there is not enough disk space to retain it in " + item
+                    + ". This node will be cloned, which retains the whole data directory");
+        }
+    }
+
+    boolean hasExpiring(Excess file) {
+        return Files.exists(expiringPath(file));
+    }
+
+    private Path expiringPath(Excess file) {
+        return expiring.resolve(RELATIONS).resolve(file.path() + (file.from() == 0 ? "" : ".from-" + file.from()));
+    }
+
+    /** Retains what fits under the quota and in half of the free space, so that a large dropped table does not prevent the rewind. */
+    void keepExpiring(List<Excess> files) throws IOException {
+        if (files.isEmpty()) {
+            return;
+        }
+        long budget = Math.min(retained.quota(), free() / 2) - RetainedRejoinData.bytesBelow(expiring);
+        long omitted = 0;
+        for (Excess file :
+                files.stream().sorted(Comparator.comparingLong(Excess::bytes)).toList()) {
+            long bytes = hasExpiring(file) ? 0 : file.bytes();
+            if (bytes <= budget && keep(file.path().text(), expiringPath(file), file.from(), file.isWholeFile())) {
+                budget -= bytes;
+            } else {
+                omitted += bytes;
+            }
+        }
+        sync();
+        retained.removeBeyondQuota(0, Optional.of(expiring));
+        if (omitted > 0) {
+            LOG.atWarn()
+                    .addKeyValue("operation", "rewind")
+                    .log(
+                            "not retaining {} bytes of dropped, truncated or discarded relation data, which exceed postgres.divergent_wal_quota or half of the free disk space",
+                            omitted);
+        }
+    }
+
+    /**
+     * Retains a file from the given offset on. Returns false if there is not enough disk space.
+     *
+     * @param mayLink true if pg_rewind unlinks the file; it changes all other files in place
+     */
+    private boolean keep(String name, Path to, long offset, boolean mayLink) throws IOException {
+        Path from = context.files().data().resolve(name);
+        Path directory = to.resolveSibling("");
+        context.writer().makeDirectory(directory);
+        unsynced.add(directory);
+        if (Files.exists(to) && (mayLink || !Files.isSameFile(from, to))) {
+            return true;
+        }
+        if (mayLink) {
+            try {
+                Files.createLink(to, from);
+                // A shutdown in recovery need not flush the file, and pg_rewind flushes only the files that remain.
+                WalFiles.sync(to);
+                return true;
+            } catch (FileSystemException otherVolume) {
+                LOG.atDebug().setCause(otherVolume).log("could not link {}, copying it", from);
+            }
+        }
+        if (free() < Files.size(from) - offset) {
+            return false;
+        }
+        Path part = to.resolveSibling("copy.part");
+        try (InputStream in = Files.newInputStream(from)) {
+            in.skipNBytes(offset);
+            Files.copy(in, part, StandardCopyOption.REPLACE_EXISTING);
+            Files.setPosixFilePermissions(part, Files.getPosixFilePermissions(from));
+            Files.setOwner(part, Files.getOwner(from));
+            WalFiles.sync(part);
+            Files.move(part, to, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            Files.deleteIfExists(part);
+        }
+        return true;
+    }
+
+    private long free() throws IOException {
+        return DiskSpaceCheck.free(context.files().state(), context.settings().reserved());
+    }
+
+    private void sync() throws IOException {
+        for (Path directory : unsynced) {
+            DurableFiles.syncDirectory(directory);
+        }
+        unsynced.clear();
+    }
+}
