@@ -25,6 +25,11 @@ public record ReceiverPromise(Epoch epoch, Optional<Long> renewals) {
         return upstream.epoch().compareTo(epoch) >= 0 || isOver;
     }
 
+    /** Returns true if a node makes this promise only after the Raft log has ended the lease of the given epoch. */
+    public boolean followsEndOf(Epoch lease) {
+        return epoch.compareTo(renewals.isEmpty() ? lease : lease.next()) > 0;
+    }
+
     /** Returns true if this promise is strictly stronger than the other one. */
     public boolean isStrongerThan(ReceiverPromise other) {
         int byEpoch = epoch.compareTo(other.epoch);

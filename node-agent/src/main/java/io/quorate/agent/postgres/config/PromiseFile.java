@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Stores this node's promise: the epoch below which it no longer accepts WAL from any primary. The promise was reported
  * to other nodes together with a WAL position, and they elected a primary based on it. It therefore survives process
- * and machine restarts, and never decreases. If the file is corrupt or lost, the promise is unknown, and forbids every
- * epoch.
+ * and machine restarts, and decreases only if the Raft log has forgotten that election. If the file is corrupt or
+ * lost, the promise is unknown, and forbids every epoch.
  */
 public final class PromiseFile {
     private static final Logger LOG = LoggerFactory.getLogger(PromiseFile.class);
@@ -39,7 +39,7 @@ public final class PromiseFile {
     private final NodeId self;
     private final LatestClusterState cluster;
 
-    /** The lease at the time when an unknown promise first kept this node from streaming. */
+    /** The lease at the time when an unknown or forgotten promise first kept this node from streaming. */
     private Optional<Lease> blockedAt = Optional.empty();
 
     PromiseFile(Path file, DurableFiles writer, NodeId self, LatestClusterState cluster) {
@@ -89,13 +89,31 @@ public final class PromiseFile {
         if (lease.isEmpty()) {
             return state.isFollowing();
         }
-        Lease first = blockedAt.filter(earlier -> earlier.epoch().equals(epoch)).orElse(lease.get());
-        blockedAt = Optional.of(first);
+        boolean isRenewed = isRenewedSinceBlocked(lease.get());
         boolean isSynchronous =
                 state.sync().filter(sync -> sync.members().containsKey(self)).isPresent();
-        return !isSynchronous
-                || (state.activeSettings().durability() != Durability.QUORUM
-                        && lease.get().renewals() > first.renewals());
+        return !isSynchronous || (state.activeSettings().durability() != Durability.QUORUM && isRenewed);
+    }
+
+    private boolean isRenewedSinceBlocked(Lease lease) {
+        Lease first = blockedAt
+                .filter(earlier -> earlier.epoch().equals(lease.epoch()))
+                .orElse(lease);
+        blockedAt = Optional.of(first);
+        return lease.renewals() > first.renewals();
+    }
+
+    /**
+     * Returns true if a lease whose end this node has seen is being renewed. The Raft log has then gone back, so no election
+     * relies on the promise, which would keep this node from streaming for the rest of the epoch.
+     */
+    private boolean isForgotten(ReceiverPromise promise, Epoch epoch) {
+        return promise.followsEndOf(epoch)
+                && cluster.get()
+                        .flatMap(ClusterState::lease)
+                        .filter(lease ->
+                                lease.epoch().equals(epoch) && !lease.isSuspected() && isRenewedSinceBlocked(lease))
+                        .isPresent();
     }
 
     /** Fails the operation if streaming from the given upstream would or could break the promise. */
@@ -112,7 +130,12 @@ public final class PromiseFile {
             replaceIfCorrupt(upstream.epoch());
             return;
         }
-        if (!stored.promise().allows(upstream)) {
+        if (isForgotten(stored.promise(), upstream.epoch())) {
+            write(ReceiverPromise.permanent(upstream.epoch()));
+            LOG.atWarn()
+                    .addKeyValue("epoch", stored.promise().epoch())
+                    .log("withdrew the promise for an election that the Raft log no longer contains");
+        } else if (!stored.promise().allows(upstream)) {
             throw new OperationFailed("cannot stream from node " + upstream.node() + " as primary of epoch "
                     + upstream.epoch() + ": this node has promised not to accept WAL from a primary before epoch "
                     + stored.promise());

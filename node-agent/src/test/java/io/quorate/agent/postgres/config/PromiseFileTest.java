@@ -168,6 +168,22 @@ class PromiseFileTest {
         }
     }
 
+    @Test
+    void a_promise_ends_when_the_raft_log_has_gone_back_and_renews_the_earlier_lease() throws IOException {
+        ClusterState state = ClusterStates.healthy();
+        promise.raise(state.lastEpoch().next());
+        cluster.set(ClusterStates.expired());
+        assertForbidden(1, "before epoch 2");
+        cluster.set(state);
+        assertForbidden(1, "before epoch 2");
+        assertForbidden(1, "before epoch 2");
+
+        cluster.set(afterRenewal(state));
+        assertForbidden(0, "before epoch 2");
+        assertAllowed(1);
+        assertThat(file).hasContent("nothing before epoch 1.");
+    }
+
     private ClusterState damage(FileFault fault, ClusterState state) throws IOException {
         promise.raise(ClusterStates.EPOCH);
         fault.applyTo(file);
