@@ -150,7 +150,7 @@ model_and_simulation_parts() {
     test_part "the model: protocol" consensus ProtocolModelIT
     test_part "the model: suspicions" consensus EagerModelIT
     test_part "the model: policy changes" consensus PolicyModelIT
-    test_part "the model: lost WAL" consensus LossModelIT
+    test_part "the model: lost WAL" consensus LossModelIT,RevertModelIT
     test_part "the model: pause" consensus PauseModelIT
     test_part "the model: sites" consensus SitesModelIT
     part "simulation: sites" -pl node-agent -am -Pcomputing -DskipITs -Dtest=SitesSimulationTest -Dsurefire.failIfNoSpecifiedTests=false \

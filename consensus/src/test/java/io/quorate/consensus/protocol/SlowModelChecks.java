@@ -86,8 +86,8 @@ public abstract class SlowModelChecks {
         Path root = MODEL.resolve(directory);
         try (Stream<Path> files = Files.walk(root)) {
             assertThat(files.map(root::relativize)
-                            // SitesModelIT checks this subdirectory of the policy model.
-                            .filter(file -> !file.startsWith("sites"))
+                            // SitesModelIT and RevertModelIT check these subdirectories.
+                            .filter(file -> !file.startsWith("sites") && !file.startsWith("revert"))
                             .map(Path::toString)
                             .filter(name -> name.endsWith(".cfg")))
                     .containsExactlyInAnyOrderElementsOf(
