@@ -26,6 +26,7 @@ final class Checks implements Invariant {
                 new LossIsBounded(world),
                 new NothingAcknowledgedLost(world),
                 new NothingSeenLost(world),
+                new ElectionsAreNotDelayed(world),
                 new PromotedAsHolder(world),
                 new OneHolderPerEpoch(world),
                 new IncompleteDataNeverStarted(world)));

@@ -104,6 +104,34 @@ final class Disk {
                 .or(() -> Optional.of(new DiskSnapshot(wal.first(flushed - 1), false)));
     }
 
+    /** Takes a snapshot of the whole disk, with the agent's state files, and returns the action that reverts to it. */
+    Runnable takeImage() {
+        Disk image = new Disk();
+        image.assign(this);
+        image.losePower();
+        return () -> assign(image);
+    }
+
+    private void assign(Disk from) {
+        directory = from.directory;
+        systemIdentifier = from.systemIdentifier;
+        incarnation = from.incarnation;
+        isMarkedDamaged = from.isMarkedDamaged;
+        flushRecord = from.flushRecord;
+        wal = from.wal;
+        flushed = from.flushed;
+        isHalfCopied = from.isHalfCopied;
+        shutDownAt = from.shutDownAt;
+        wasPrimary = from.wasPrimary;
+        isFenced = from.isFenced;
+        isWithoutFence = from.isWithoutFence;
+        isFenceSynced = from.isFenceSynced;
+        isStartLocked = from.isStartLocked;
+        isStartLockSynced = from.isStartLockSynced;
+        promise = from.promise;
+        epoch = from.epoch;
+    }
+
     void lockStarts(boolean isSynced) {
         isStartLocked = true;
         isStartLockSynced = isSynced;

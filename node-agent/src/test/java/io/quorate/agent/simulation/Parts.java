@@ -123,6 +123,31 @@ interface Parts {
         }
     };
 
+    /** Adds an upgrade to the latest format, before or during the faults, to runs that would stay in the first one. */
+    static Parts upgraded(Parts like) {
+        return new Parts() {
+            @Override
+            public List<Fault.Kind> faults() {
+                return like.faults();
+            }
+
+            @Override
+            public boolean hasSites() {
+                return like.hasSites();
+            }
+
+            @Override
+            public boolean isWalLossHidden() {
+                return like.isWalLossHidden();
+            }
+
+            @Override
+            public int format() {
+                return ClusterState.FORMAT_VERSION;
+            }
+        };
+    }
+
     /** Adds one loss of flushed WAL to the faults. */
     interface LosesWal extends Parts {
         @Override

@@ -36,6 +36,7 @@ final class RaftGroup {
     private final List<Entry> pending = new ArrayList<>();
     private Optional<NodeId> leader = Optional.empty();
     private Set<NodeId> listeners = Set.of();
+    private boolean hasForked;
     private long term;
     private long leaderless;
     private long electionDue;
@@ -95,6 +96,21 @@ final class RaftGroup {
         leader = Optional.empty();
         leaderless = 0;
         electionDue = dice.millis(0, ELECTION_MAX);
+    }
+
+    /**
+     * Continues the log from an earlier state, as a majority does that has forgotten the later entries. The index keeps
+     * growing, so that a member which has applied those entries takes the leader's state when it returns.
+     */
+    void forkAt(ClusterState earlier) {
+        hasForked = true;
+        pending.clear();
+        depose();
+        states.add(new AppliedState(states.size(), earlier));
+    }
+
+    boolean hasForked() {
+        return hasForked;
     }
 
     /** Transfers leadership. Returns true if the target could take over. */

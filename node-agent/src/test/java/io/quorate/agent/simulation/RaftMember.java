@@ -73,6 +73,10 @@ final class RaftMember {
         }
     }
 
+    void revertTo(AppliedState earlier) {
+        applied = earlier;
+    }
+
     void onLeaderContact(long term, Optional<NodeId> leader) {
         silence = 0;
         updateLeadership(new Leadership(term, leader, leader.equals(Optional.of(id))));

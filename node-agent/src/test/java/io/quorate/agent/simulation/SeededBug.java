@@ -7,8 +7,10 @@ import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Promoted;
 import io.quorate.agent.postgres.WalSteps;
 import io.quorate.consensus.command.ClusterCommand.RenewLease;
+import io.quorate.consensus.command.ClusterCommand.RenewLeaseFor;
 import io.quorate.consensus.log.ProposalOutcome;
 import io.quorate.consensus.log.Proposals;
+import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.SyncSet;
@@ -214,6 +216,37 @@ public enum SeededBug implements Parts {
         @Override
         public List<Fault.Kind> faults() {
             return List.of(Fault.Kind.STREAMS_SLOWLY, Fault.Kind.STREAMS_SLOWLY, Fault.Kind.POSTGRES_CRASHES);
+        }
+    },
+
+    /** A renewal reports the primary's own flush position as acknowledged. */
+    FLUSHED_COUNTS_AS_ACKNOWLEDGED {
+        @Override
+        public Proposals proposals(Host host, Proposals real) {
+            return (command, deadline) -> real.propose(
+                    command instanceof RenewLeaseFor renewal
+                                    && renewal.acknowledged().isPresent()
+                            ? new RenewLeaseFor(
+                                    renewal.holder(),
+                                    renewal.epoch(),
+                                    renewal.renewalsSeen(),
+                                    renewal.duration(),
+                                    renewal.position(),
+                                    renewal.position())
+                            : command,
+                    deadline);
+        }
+
+        @Override
+        public int format() {
+            return ClusterState.FORMAT_VERSION;
+        }
+
+        /** Slows down every standby, because the bug shows only if all of them are behind the last renewal. */
+        @Override
+        public PostgresServer server(Host host, PostgresServer real) {
+            host.postgres().streamSlowly(true);
+            return real;
         }
     },
 

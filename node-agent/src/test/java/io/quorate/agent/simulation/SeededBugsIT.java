@@ -55,6 +55,12 @@ class SeededBugsIT {
         assertDetected(bug, bug.symptom, seed -> new StandbyClusterRun(seed, bug).run());
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void detects_a_missing_protection_against_a_reverted_node(RevertBug bug) {
+        assertDetected(bug, bug.symptom, seed -> new RevertRun(seed, bug).run());
+    }
+
     private static void assertDetected(Parts bug) {
         assertDetected(bug, "");
     }

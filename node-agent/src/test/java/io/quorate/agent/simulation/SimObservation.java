@@ -6,6 +6,7 @@ import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.StandbyProgress;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.MoveCounts;
 import io.quorate.consensus.model.Source;
 import io.quorate.consensus.model.WalPosition;
 import java.util.List;
@@ -63,7 +64,11 @@ final class SimObservation {
         List<StandbyProgress> standbys = server.standbys().stream()
                 .flatMap(standby -> standby.name().map(epoch -> progress(server, world, standby, epoch)).stream())
                 .toList();
-        return new Replication(Optional.of(server.configured()), standbys);
+        return new Replication(
+                Optional.of(server.configured()),
+                standbys,
+                MoveCounts.NONE,
+                Optional.of(server.disk.wal.end().lsn()));
     }
 
     private static StandbyProgress progress(SimPostgres server, World world, WalStream standby, Epoch epoch) {

@@ -7,6 +7,7 @@ import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.observation.UpstreamAnswer.Verdict;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.PostgresServer;
+import io.quorate.agent.postgres.PromiseInMemory;
 import io.quorate.agent.postgres.Promoted;
 import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.postgres.Upstream;
@@ -139,7 +140,7 @@ public final class SimServerPort implements PostgresServer {
             if (server.upstream().equals(Optional.of(serverOf(upstream))) && disk.epoch.equals(upstream.epoch())) {
                 disk.promise = disk.promise.readableAs(upstream.epoch());
             }
-            if (!disk.promise.allows(upstream)) {
+            if (!promiseAllows(upstream)) {
                 return ActionResult.failed("follow: epoch " + disk.promise + " was promised");
             }
             world.walLoss().rejoins(server, "follows");
@@ -298,7 +299,8 @@ public final class SimServerPort implements PostgresServer {
             Verdict verdict = source(from)
                     .map(source -> disk.wal.isPrefixOf(source.disk.flushedWal()) ? Verdict.FITS : Verdict.DIVERGED)
                     .orElse(Verdict.NOT_KNOWN);
-            return ActionResult.done(new UpstreamAnswer(from.epoch(), disk.wal.end(), verdict, verdict.name()));
+            Optional<Lsn> fork = source(from).flatMap(source -> disk.wal.forkFrom(source.disk.flushedWal()));
+            return ActionResult.done(new UpstreamAnswer(from.epoch(), disk.wal.end(), verdict, verdict.name(), fork));
         });
     }
 
@@ -318,7 +320,7 @@ public final class SimServerPort implements PostgresServer {
     }
 
     private ActionResult<Void> rewound(Upstream from) {
-        if (!disk.promise.allows(from)) {
+        if (!promiseAllows(from)) {
             return ActionResult.failed("rewind: epoch " + disk.promise + " was promised");
         }
         Optional<Wal> theirs = source(from).map(source -> source.disk.flushedWal());
@@ -363,6 +365,29 @@ public final class SimServerPort implements PostgresServer {
         }
         disk.copy(source.get().disk, world.nextIncarnation(server.node));
         return ActionResult.done();
+    }
+
+    /** Withdraws a promise that the Raft log has forgotten, as the promise file does, but without awaiting a renewal. */
+    private boolean promiseAllows(Upstream upstream) {
+        Epoch epoch = upstream.epoch();
+        boolean isHeld = world.host(server.node)
+                .raft()
+                .applied()
+                .state()
+                .lease()
+                .filter(lease -> lease.epoch().equals(epoch) && !lease.isSuspected())
+                .isPresent();
+        if (isHeld
+                && disk.promise
+                        .known()
+                        .filter(promise -> promise.followsEndOf(epoch))
+                        .isPresent()) {
+            if (!world.raft().hasForked()) {
+                throw new Violation("a promise is withdrawn although the Raft log is intact: " + server);
+            }
+            disk.promise = PromiseInMemory.NONE.raisedTo(epoch);
+        }
+        return disk.promise.allows(upstream);
     }
 
     private static NodeId serverOf(Upstream upstream) {

@@ -30,7 +30,7 @@ class SimulationIT {
 
     @Test
     void no_invariant_is_violated_with_slow_servers_and_slow_guards() {
-        new SimulationRuns(Parts.OVERLOADED).run(Seeds.first(40_000), COUNT / 10);
+        new SimulationRuns(Parts.upgraded(Parts.OVERLOADED)).run(Seeds.first(40_000), COUNT / 10);
         new SimulationRuns(Parts.OVERLOADED_EAGER).run(Seeds.first(50_000), COUNT / 20);
     }
 
@@ -72,6 +72,12 @@ class SimulationIT {
         System.out.println(runs);
 
         assertThat(runs.walLosses()).containsKey(WalLossOutcome.REWIND_REFUSED);
+    }
+
+    @Test
+    void no_invariant_is_violated_with_lost_wal_and_an_acknowledged_position() {
+        new SimulationRuns(Parts.upgraded(Parts.LOST_WAL)).run(1, COUNT / 8);
+        new SimulationRuns(Parts.upgraded(Parts.LOST_WAL_HIDDEN)).run(1, COUNT / 8);
     }
 
     @Test

@@ -45,9 +45,9 @@ class SimulationRangesIT {
     private static Parts parts() {
         boolean isEager = Boolean.getBoolean("simulation.eager");
         if (Boolean.getBoolean("simulation.restarts")) {
-            return isEager ? Parts.RESTARTS_EAGER : Parts.RESTARTS;
+            return isEager ? Parts.RESTARTS_EAGER : Parts.upgraded(Parts.RESTARTS);
         }
-        return isEager ? Parts.EAGER : Parts.REAL;
+        return isEager ? Parts.EAGER : Parts.upgraded(Parts.REAL);
     }
 
     private long next() throws IOException {

@@ -33,7 +33,7 @@ class SimulationTest {
 
     @Test
     void no_invariant_is_violated() {
-        SimulationRuns runs = new SimulationRuns();
+        SimulationRuns runs = new SimulationRuns(Parts.upgraded(Parts.REAL));
         runs.run(Seeds.first(0), COUNT);
         System.out.println(runs);
     }

@@ -102,7 +102,7 @@ class SitesSimulationTest {
 
     @Test
     void random_faults_violate_no_invariant() {
-        new SimulationRuns(Parts.SITES).run(Seeds.first(0), Math.max(3, RUNS / 10));
+        new SimulationRuns(Parts.upgraded(Parts.SITES)).run(Seeds.first(0), Math.max(3, RUNS / 10));
     }
 
     @Test

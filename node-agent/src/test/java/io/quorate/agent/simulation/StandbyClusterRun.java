@@ -204,6 +204,7 @@ final class StandbyClusterRun {
                             world.walLoss(),
                             new StartedByHandIsReadOnly(),
                             new OneWritablePrimary(world),
+                            new ElectionsAreNotDelayed(world),
                             new PromotedAsHolder(world),
                             new OneHolderPerEpoch(world),
                             new IncompleteDataNeverStarted(world))
@@ -215,7 +216,7 @@ final class StandbyClusterRun {
 
         void start() {
             world.hosts().forEach(Host::startAgent);
-            nemesis.useFormat(SourceCommand.FORMAT);
+            nemesis.useFormat(ClusterState.FORMAT_VERSION);
             source.watch();
         }
 

@@ -126,6 +126,13 @@ final class Wal {
         return mine;
     }
 
+    /** Returns where the other WAL leaves this one, unless both continue with the same timeline number there. */
+    Optional<Lsn> forkFrom(Wal other) {
+        int shared = sharedWith(other).length;
+        return Optional.of(lsn(shared))
+                .filter(any -> shared < length && !first(shared + 1).timeline.equals(other.first(shared + 1).timeline));
+    }
+
     /** Returns the records after the given prefix, oldest first. */
     List<Wal> beyond(Wal prefix) {
         List<Wal> records = new ArrayList<>();

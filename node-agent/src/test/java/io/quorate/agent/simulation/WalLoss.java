@@ -78,6 +78,10 @@ final class WalLoss implements Invariant {
         mayDiscard.add(node);
     }
 
+    boolean isReinitRequested(NodeId node) {
+        return mayDiscard.contains(node);
+    }
+
     /** Returns true if the loss explains that the given primary lacks the record. */
     boolean excuses(SimPostgres primary, Wal record) {
         return loss.filter(wal -> wal.includes(record)).isPresent()
