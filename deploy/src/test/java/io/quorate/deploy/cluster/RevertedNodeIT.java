@@ -62,14 +62,11 @@ class RevertedNodeIT {
             revert(cluster, node);
             AgentLog log = boot(cluster, node);
 
-            // A voter that the coordinator has caught out needs both other voters for its repair.
             cluster.await(
                     "the election ends or waits",
                     TIMEOUT,
                     now -> now.primary().filter(next -> !next.equals(primary)).isPresent()
-                            || now.hasProblem("no_lease_holder", "waiting for " + primary)
-                            || now.hasProblem("no_lease_holder", "lost WAL")
-                            || log.contains("has no new Raft identity"));
+                            || waitsFor(primary, now, log));
             System.out.println(cluster.run("clusterctl", "status").stdout());
             boot(cluster, primary);
 
@@ -91,12 +88,12 @@ class RevertedNodeIT {
             cluster.crashHosts(List.of(intact, node));
             revert(cluster, node);
             boot(cluster, stale);
-            boot(cluster, node);
+            AgentLog reverted = boot(cluster, node);
             Predicate<ClusterStatus> isWritable = now -> now.established().isPresent()
                     && now.primary()
                             .filter(next -> now.state(next).equals("running"))
                             .isPresent();
-            boolean isForked = cluster.isWithin(Duration.ofSeconds(30), isWritable);
+            boolean isForked = isWritable.test(cluster.await("the two nodes continue or wait", TIMEOUT, isWritable.or(now -> waitsFor(intact, now, reverted))));
             System.out.println("the Raft log has forked: " + isForked);
             AgentLog log = boot(cluster, intact);
 
@@ -119,6 +116,11 @@ class RevertedNodeIT {
             }
             assertRowsEverywhere(cluster);
         }
+    }
+
+    /** Includes a voter that is shown to have lost Raft entries, because its repair needs both other voters. */
+    private static boolean waitsFor(String node, ClusterStatus now, AgentLog reverted) {
+        return now.hasProblem("no_lease_holder", "waiting for " + node) || now.hasProblem("no_lease_holder", "lost WAL") || reverted.contains("has no new Raft identity");
     }
 
     private static void assertKept(LocalCluster cluster, String node, AgentLog log) {
