@@ -1,5 +1,7 @@
 package io.quorate.deploy.cluster;
 
+import static org.awaitility.Awaitility.await;
+import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -55,6 +57,31 @@ class RejoinFaultsIT {
                             && standbys.stream().anyMatch(status::isStreaming));
             assertThat(logs).anyMatch(log -> log.contains("discarded an incomplete WAL record"));
             assertThat(logs).noneMatch(log -> log.contains("REWIND") || log.contains("CLONE"));
+        }
+    }
+
+    @Test
+    void half_a_record_on_the_standby_does_not_count_as_acknowledged() throws IOException, SQLException {
+        try (LocalCluster cluster = RaftRepairIT.start(ClusterShape.TWO_AND_A_WITNESS)) {
+            String former = cluster.status().primary().orElseThrow();
+            String standby = cluster.dataNamesExcept(former).get(0);
+            String hasHalf = "SELECT flush_lsn - replay_lsn > 8192 FROM pg_stat_replication";
+            try (ServerProbe probe = cluster.probe(former)) {
+                stopProcesses(cluster, former, "walwriter");
+                long agent = IdleCost.of(cluster, former).agent();
+                NodeProcesses.signal("STOP", agent);
+                probe.value("SELECT pg_logical_emit_message(false, 'test', repeat('x', 30000000))");
+                cluster.awaitThat("the standby has confirmed a part", STEP, () -> "t".equals(probe.value(hasHalf)));
+                stopProcesses(cluster, former, "walsender");
+                NodeProcesses.signal("CONT", agent);
+                // The agent observes this state, and renews its lease.
+                await().during(Duration.ofSeconds(2)).until(() -> "t".equals(probe.value(hasHalf)));
+            }
+            cluster.crash(former, "host");
+
+            cluster.await("the standby is promoted", STEP, status -> status.primary().equals(Optional.of(standby)));
+            cluster.start(former);
+            assertThat(cluster.awaitHealthy(STEP).hasProblem("rewind_refused", "")).isFalse();
         }
     }
 
