@@ -1,8 +1,7 @@
 package io.quorate.deploy.cluster;
 
-import static org.awaitility.Awaitility.await;
-import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -12,6 +11,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -79,9 +79,11 @@ class RejoinFaultsIT {
             }
             cluster.crash(former, "host");
 
-            cluster.await("the standby is promoted", STEP, status -> status.primary().equals(Optional.of(standby)));
+            cluster.await(
+                    "the standby is promoted", STEP, status -> status.primary().equals(Optional.of(standby)));
             cluster.start(former);
-            assertThat(cluster.awaitHealthy(STEP).hasProblem("rewind_refused", "")).isFalse();
+            assertThat(cluster.awaitHealthy(STEP).hasProblem("rewind_refused", ""))
+                    .isFalse();
         }
     }
 

@@ -93,7 +93,8 @@ class RevertedNodeIT {
                     && now.primary()
                             .filter(next -> now.state(next).equals("running"))
                             .isPresent();
-            boolean isForked = isWritable.test(cluster.await("the two nodes continue or wait", TIMEOUT, isWritable.or(now -> waitsFor(intact, now, reverted))));
+            boolean isForked = isWritable.test(cluster.await(
+                    "the two nodes continue or wait", TIMEOUT, isWritable.or(now -> waitsFor(intact, now, reverted))));
             System.out.println("the Raft log has forked: " + isForked);
             AgentLog log = boot(cluster, intact);
 
@@ -120,7 +121,9 @@ class RevertedNodeIT {
 
     /** Includes a voter that is shown to have lost Raft entries, because its repair needs both other voters. */
     private static boolean waitsFor(String node, ClusterStatus now, AgentLog reverted) {
-        return now.hasProblem("no_lease_holder", "waiting for " + node) || now.hasProblem("no_lease_holder", "lost WAL") || reverted.contains("has no new Raft identity");
+        return now.hasProblem("no_lease_holder", "waiting for " + node)
+                || now.hasProblem("no_lease_holder", "lost WAL")
+                || reverted.contains("has no new Raft identity");
     }
 
     private static void assertKept(LocalCluster cluster, String node, AgentLog log) {

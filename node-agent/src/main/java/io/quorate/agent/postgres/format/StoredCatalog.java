@@ -1,6 +1,5 @@
 package io.quorate.agent.postgres.format;
 
-import io.quorate.agent.pki.Caller.Role;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -62,10 +62,10 @@ public final class KnownDamage {
         }
     }
 
-    /** Notes the checksum failures that the running server has counted. */
+    /** Notes the checksum failures that the running server has counted. Earlier ones are recorded or repaired. */
     void readStatistics(ServerSession session) throws SQLException {
         session.rows(
-                        "SELECT oid FROM (SELECT oid FROM pg_database UNION ALL SELECT 0) d WHERE pg_stat_get_db_checksum_failures(oid) > 0")
+                        "SELECT oid FROM (SELECT oid FROM pg_database UNION ALL SELECT 0) d WHERE pg_stat_get_db_checksum_last_failure(oid) > pg_postmaster_start_time()")
                 .forEach(row -> unsaved.add(CHECKSUM + new Row(row).number(0)));
     }
 
@@ -120,7 +120,8 @@ public final class KnownDamage {
         Path file = context.files().data().resolve(missing.path().text());
         try {
             return missing.offset() < 0
-                    ? Files.size(file) == 0 || HeapFiles.isUsedPage(HeapFiles.pageHeader(file, 0))
+                    ? Files.size(file) == 0
+                            || HeapFiles.isUnchangedSince(HeapFiles.pageHeader(file, 0), missing.unchangedSince())
                     : Files.size(file) % WalPage.DEFAULT_BYTES == 0
                             && HeapFiles.isUnchangedSince(
                                     HeapFiles.pageHeader(file, missing.offset()), missing.unchangedSince());

@@ -106,7 +106,10 @@ final class RebuildRun {
         boolean unused = copy(new Candidate(Kind.PRIMARY, primary.node()), onStart, stallLimit);
     }
 
-    private List<Candidate> preferred() {
+    private List<Candidate> preferred() throws IOException {
+        // A damaged primary keeps taking backups, and a restored backup is not compared with an intact node.
+        boolean mayBeDamaged = !new KnownDamage(context).issues().isEmpty()
+                || cluster.state().members().keySet().stream().anyMatch(cluster::isDamaged);
         Layout layout = cluster.state().layout();
         return Stream.concat(
                         Stream.of(new Candidate(Kind.BACKUP, primary.node())),
@@ -114,6 +117,7 @@ final class RebuildRun {
                 .sorted(Comparator.comparing(candidate ->
                         candidate.kind != Kind.STANDBY || !layout.isInSite(candidate.node, layout.siteOf(self))))
                 .filter(candidate -> !record.copied().contains(candidate.kind))
+                .filter(candidate -> candidate.kind != Kind.BACKUP || !mayBeDamaged)
                 .toList();
     }
 

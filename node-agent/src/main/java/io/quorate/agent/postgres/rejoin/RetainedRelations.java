@@ -45,6 +45,10 @@ final class RetainedRelations {
     private final RelationNames names;
     private final String missingSuffix;
     private final Path expiring;
+
+    /** The space that copies leave free, because they must not fill the volume of the state directory. */
+    private final long spareBytes;
+
     private final Set<Path> unsynced = new HashSet<>();
 
     /**
@@ -70,6 +74,7 @@ final class RetainedRelations {
         this.context = context;
         this.retained = RetainedRejoinData.of(context);
         this.names = names;
+        this.spareBytes = free() / 2;
         String rewind =
                 fork.timeline().number() + "-" + Long.toHexString(fork.lsn().value());
         this.missingSuffix = RetainedRejoinData.MISSING + rewind;
@@ -161,12 +166,22 @@ final class RetainedRelations {
         return expiring.resolve(RELATIONS).resolve(file.path() + (file.from() == 0 ? "" : ".from-" + file.from()));
     }
 
-    /** Retains what fits under the quota and in half of the free space, so that a large dropped table does not prevent the rewind. */
-    void keepExpiring(List<Excess> files) throws IOException {
+    /**
+     * Retains what fits in the unused quota and in half of the free space, so that a large dropped table neither displaces
+     * saved WAL nor prevents the rewind.
+     *
+     * @param walBytes the space that pg_rewind still needs for the source's WAL
+     */
+    void keepExpiring(List<Excess> files, long walBytes) throws IOException {
         if (files.isEmpty()) {
             return;
         }
-        long budget = Math.min(retained.quota(), free() / 2) - RetainedRejoinData.bytesBelow(expiring);
+        long used = 0;
+        for (RetainedRejoinData.RetainedCopy copy : retained.copies()) {
+            used += copy.bytes();
+        }
+        long budget =
+                Math.min(retained.quota() - used, (free() - walBytes) / 2 - RetainedRejoinData.bytesBelow(expiring));
         long omitted = 0;
         for (Excess file :
                 files.stream().sorted(Comparator.comparingLong(Excess::bytes)).toList()) {
@@ -178,7 +193,6 @@ final class RetainedRelations {
             }
         }
         sync();
-        retained.removeBeyondQuota(0, Optional.of(expiring));
         if (omitted > 0) {
             LOG.atWarn()
                     .addKeyValue("operation", "rewind")
@@ -211,7 +225,7 @@ final class RetainedRelations {
                 LOG.atDebug().setCause(otherVolume).log("could not link {}, copying it", from);
             }
         }
-        if (free() < Files.size(from) - offset) {
+        if (free() - spareBytes < Files.size(from) - offset) {
             return false;
         }
         Path part = to.resolveSibling("copy.part");

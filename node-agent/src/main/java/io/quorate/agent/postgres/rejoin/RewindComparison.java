@@ -142,7 +142,7 @@ final class RewindComparison {
                 expiring.add(excess);
             }
         }
-        retained.keepExpiring(expiring);
+        retained.keepExpiring(expiring, expiring.isEmpty() ? 0 : RewindSpaceCheck.require(context, session));
         found.clear();
     }
 

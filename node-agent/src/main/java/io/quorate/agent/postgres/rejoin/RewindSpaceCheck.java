@@ -21,7 +21,8 @@ final class RewindSpaceCheck {
 
     private RewindSpaceCheck() {}
 
-    static void require(ServerContext context, ServerSession source) throws IOException, SQLException, OperationFailed {
+    /** Returns the size of the WAL that will be copied. */
+    static long require(ServerContext context, ServerSession source) throws IOException, SQLException, OperationFailed {
         Path wal = context.files().wal().toRealPath();
         long missing = 0;
         for (List<Optional<String>> segment : source.rows(SEGMENTS)) {
@@ -35,5 +36,6 @@ final class RewindSpaceCheck {
         if (shortage.isPresent()) {
             throw new OperationFailed("not enough disk space for the WAL that pg_rewind copies: " + shortage.get());
         }
+        return missing;
     }
 }

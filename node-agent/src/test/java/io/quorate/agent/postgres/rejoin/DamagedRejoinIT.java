@@ -177,6 +177,11 @@ class DamagedRejoinIT {
 
         assertThat(isDamaged(a, found)).isFalse();
         assertThat(isDamaged(b, found)).isTrue();
+        a.execute("UPDATE missing SET id = 0 WHERE id = 1");
+        checkpoint();
+        assertThat(isDamaged(b, List.of())).isTrue();
+        assertThat(b.server().context().files().damage()).content().contains(names.get(0));
+
         a.execute("DROP TABLE missing; TRUNCATE zeroed");
         checkpoint();
         assertThat(isDamaged(b, List.of())).isTrue();
