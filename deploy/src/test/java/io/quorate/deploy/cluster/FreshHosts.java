@@ -138,6 +138,7 @@ final class FreshHosts implements AutoCloseable {
         Path home = directory.resolve(host);
         String prefix = witnesses.contains(host) ? "unset QUORATE_POSTGRES_DATA\n" : "";
         Map<String, String> environment = Map.of(
+                "PG_CLUSTER_CONF_ROOT", "/nonexistent",
                 "PATH", programs.programs().resolve("bin") + ":/usr/local/bin:/usr/bin:/bin",
                 "HOME", directory.toString(),
                 "XDG_CACHE_HOME", "/dev/null",

@@ -254,6 +254,7 @@ final class NetworkedCluster implements AutoCloseable {
     /** Runs a command line on a node as its server's user, with the packaged programs. Returns the output. */
     String shell(String name, String line) {
         Map<String, String> environment = Map.of(
+                "PG_CLUSTER_CONF_ROOT", "/nonexistent",
                 "PATH", programs().resolve("bin") + ":" + binaries + ":/usr/sbin:/usr/bin:/bin",
                 "JAVA_HOME", requireNonNull(System.getProperty("java.home")),
                 "XDG_CACHE_HOME", "/dev/null",

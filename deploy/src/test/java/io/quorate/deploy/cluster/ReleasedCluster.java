@@ -41,6 +41,7 @@ final class ReleasedCluster implements AutoCloseable {
         this.version = version;
         this.folder = folder;
         this.environment = Map.of(
+                "PG_CLUSTER_CONF_ROOT", "/nonexistent",
                 "HOME", folder.toString(),
                 "JAVA_HOME", requireNonNull(System.getProperty("java.home")),
                 "QUORATE_LOCAL_ARCHIVE", UnpackedPrograms.ofThisRun().programs().toString(),
