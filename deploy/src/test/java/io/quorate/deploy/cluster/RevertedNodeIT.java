@@ -154,7 +154,7 @@ class RevertedNodeIT {
 
     /** Follows the hint that discards the writes of the current primary instead. */
     private static void keepHistoryOf(String node, LocalCluster cluster) {
-        cluster.succeed("psql", "-c", "CREATE TABLE discarded ()");
+        cluster.awaitThat("the application can write", TIMEOUT, () -> cluster.run("psql", "-c", "CREATE TABLE discarded ()").exitCode() == 0);
         cluster.succeed("clusterctl", "failover", "--to", node, "--yes");
     }
 
