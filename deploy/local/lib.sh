@@ -251,7 +251,9 @@ ensure() {
             rpm) { have rpmbuild && have rpmsign; } || missing+=(rpm) packages+=(rpm) ;;
             dnf | jq) have "$tool" || missing+=("$tool") packages+=("$tool") ;;
             debootstrap) have debootstrap || missing+=(debootstrap) packages+=(debootstrap) ;;
-            haproxy | keepalived | pgbouncer | prometheus | curl | docker-compose | pgbackrest | patchelf | shellcheck | tini) have "$tool" || missing+=("$tool") packages+=("$tool") ;;
+            # Debian installs PgBouncer outside the PATH of an ordinary user, where clusterctl finds it too.
+            pgbouncer) have pgbouncer || have /usr/sbin/pgbouncer || missing+=(pgbouncer) packages+=(pgbouncer) ;;
+            haproxy | keepalived | prometheus | curl | docker-compose | pgbackrest | patchelf | shellcheck | tini) have "$tool" || missing+=("$tool") packages+=("$tool") ;;
             chromium) { have chromium && have chromedriver; } || missing+=(chromium) packages+=(chromium chromium-driver) ;;
             mkdocs) { have mkdocs && [[ $(mkdocs build --help) == *material* ]]; } || missing+=(mkdocs) packages+=(mkdocs mkdocs-material) ;;
             libfaketime) compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1' >/dev/null || missing+=(libfaketime) packages+=(libfaketime) ;;
