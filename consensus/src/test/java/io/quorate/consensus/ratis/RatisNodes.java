@@ -1,5 +1,6 @@
 package io.quorate.consensus.ratis;
 
+import java.util.function.Predicate;
 import static io.quorate.consensus.model.ClusterStates.NODE_A;
 import static io.quorate.consensus.model.ClusterStates.NODE_B;
 import static io.quorate.consensus.model.ClusterStates.NODE_C;
@@ -96,7 +97,7 @@ public final class RatisNodes implements LogsUnderTest {
     static RatisNodes bootstrapped(Path root, RaftTuning tuning) throws LogStartException {
         RatisNodes nodes = new RatisNodes(root, tuning).startAll(NODES);
         nodes.apply(BOOTSTRAP);
-        nodes.apply(new ClusterCommand.GrantLease(NODE_A, new Epoch(1), new Evidence.FirstPrimary(), "first primary"));
+        nodes.applyOnce(new ClusterCommand.GrantLease(NODE_A, new Epoch(1), new Evidence.FirstPrimary(), "first primary"), ClusterState::hasHadLease);
         nodes.awaitEqualStates(nodes.apply(RENEWAL));
         return nodes;
     }
@@ -111,8 +112,8 @@ public final class RatisNodes implements LogsUnderTest {
         List<Member> members = Stream.concat(
                         Stream.of(data(NODE_A)), witnesses.stream().map(nodes::asWitness))
                 .toList();
-        nodes.apply(new ClusterCommand.FoundCluster("orders", members, ClusterSettings.DEFAULT));
-        nodes.apply(new ClusterCommand.GrantLease(NODE_A, new Epoch(1), new Evidence.FirstPrimary(), "first primary"));
+        nodes.applyOnce(new ClusterCommand.FoundCluster("orders", members, ClusterSettings.DEFAULT), ClusterState::isBootstrapped);
+        nodes.applyOnce(new ClusterCommand.GrantLease(NODE_A, new Epoch(1), new Evidence.FirstPrimary(), "first primary"), ClusterState::hasHadLease);
         nodes.apply(RENEWAL);
         nodes.apply(new ClusterCommand.RecordSystemIdentifier(NODE_A, new Epoch(1), ClusterStates.SYSTEM_IDENTIFIER));
         nodes.awaitEqualStates(nodes.apply(new ClusterCommand.UseFormat(ClusterState.FORMAT_VERSION)));
@@ -306,6 +307,15 @@ public final class RatisNodes implements LogsUnderTest {
                     .isInstanceOf(ProposalOutcome.Applied.class);
         });
         return ((ProposalOutcome.Applied) outcomes.get(outcomes.size() - 1)).index();
+    }
+
+    /** Works like {@link #apply} for a command that is rejected if an attempt with an unknown outcome has succeeded. */
+    private void applyOnce(ClusterCommand command, Predicate<ClusterState> isApplied) {
+        soon().untilAsserted(() -> {
+            NodeId leader = awaitLeader();
+            ProposalOutcome outcome = propose(leader, command);
+            assertThat(log(leader).applied().state()).as("after %s", outcome).matches(isApplied);
+        });
     }
 
     ProposalOutcome propose(NodeId node, ClusterCommand command) throws Exception {
