@@ -1,5 +1,6 @@
 package io.quorate.deploy.cluster;
 
+import org.junit.jupiter.api.Test;
 import static io.quorate.deploy.cluster.RaftRepairIT.shell;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -68,6 +69,27 @@ class RevertedNodeIT {
                     now -> now.primary().filter(next -> !next.equals(primary)).isPresent()
                             || waitsFor(primary, now, log));
             System.out.println(cluster.run("clusterctl", "status").stdout());
+            boot(cluster, primary);
+
+            assertRowsEverywhere(cluster);
+        }
+    }
+
+    /** The witness restarts too, so that no Raft leader remembers what the standby had confirmed. */
+    @Test
+    void the_election_waits_for_the_primary_if_only_the_acknowledged_position_shows_the_revert() throws IOException {
+        try (LocalCluster cluster = RaftRepairIT.start(ClusterShape.TWO_AND_A_WITNESS)) {
+            String primary = nodeWith(Role.PRIMARY, cluster);
+            String standby = nodeWith(Role.STANDBY, cluster);
+            snapshot(cluster, standby);
+            write(cluster);
+            cluster.crashHosts(cluster.names());
+            revert(cluster, standby);
+            boot(cluster, cluster.shape.witness().orElseThrow());
+            boot(cluster, standby);
+
+            cluster.await("the election waits", TIMEOUT, now -> now.hasProblem("no_lease_holder", "waiting for " + primary));
+            assertThat(cluster.run("clusterctl", "status").stdout()).contains("clusterctl failover --to " + standby);
             boot(cluster, primary);
 
             assertRowsEverywhere(cluster);
