@@ -501,6 +501,7 @@
               <quorate.fork>$${surefire.forkNumber}</quorate.fork>
             </systemPropertyVariables>
             <environmentVariables>
+              <LANG>C.UTF-8</LANG>
               <PG_CLUSTER_CONF_ROOT>/nonexistent/etc/postgresql</PG_CLUSTER_CONF_ROOT>
               <PSQLRC>/dev/null</PSQLRC>
             </environmentVariables>
@@ -525,6 +526,7 @@
               <quorate.fork>$${surefire.forkNumber}</quorate.fork>
             </systemPropertyVariables>
             <environmentVariables>
+              <LANG>C.UTF-8</LANG>
               <PG_CLUSTER_CONF_ROOT>/nonexistent/etc/postgresql</PG_CLUSTER_CONF_ROOT>
               <PSQLRC>/dev/null</PSQLRC>
               <QUORATE_LOCAL_POSTGRESQL>${postgres.version}</QUORATE_LOCAL_POSTGRESQL>
