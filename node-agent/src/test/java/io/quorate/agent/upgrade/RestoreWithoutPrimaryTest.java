@@ -142,7 +142,8 @@ class RestoreWithoutPrimaryTest {
             apply(new ClusterCommand.ExpireLease(NEXT, 1));
         };
 
-        assertThat(restore().toString()).contains(NODE_A + " has become primary");
+        // The promotion already cancels the restore, if a subscriber of the log sees that intermediate state.
+        assertThat(restore().toString()).containsAnyOf(NODE_A + " has become primary", NODE_A + " has been promoted");
 
         assertThat(log.applied().state().systemIdentifier()).contains(SYSTEM_IDENTIFIER);
         assertThat(data.installedIn).isNotDone();
