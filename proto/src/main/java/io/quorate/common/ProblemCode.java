@@ -256,7 +256,7 @@ public enum ProblemCode {
             ProblemSeverity.WRITES_MISSING,
             "a rewind found table or index data that the primary has lost",
             Hint.of(
-                    "NODE may have the last copy: switch over to a standby with intact files, or copy the retained files to the stopped primary, as \"Damaged table files\" in the manual describes; only then remove them with 'clusterctl retained delete'",
+                    "NODE may have the last copy: switch over to a standby with intact files, or copy the retained files to the stopped primary, as \"Damaged table files\" in the manual describes; keep the item in 'clusterctl retained list' until then",
                     "clusterctl retained list")),
     TABLESPACE_SHARED(ProblemSeverity.NODE, "a tablespace shares a directory with retained data", Hints.AGENT_LOG),
     RETAINED_DATA_UNREADABLE(
