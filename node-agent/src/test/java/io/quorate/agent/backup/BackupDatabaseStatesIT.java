@@ -47,8 +47,8 @@ class BackupDatabaseStatesIT {
         TestServers.makeDirectory(repository);
         Path config = Files.writeString(
                 servers.root().resolve("pgbackrest.conf"),
-                "[global]\ncompress-type=lz4\nrepo1-bundle=y\nlog-level-file=off\nlock-path=" + repository
-                        + "/locks\n");
+                "[global]\ncompress-type=lz4\nrepo1-bundle=y\nlog-level-file=off\nspool-path=" + repository
+                        + "/spool\nlock-path=" + repository + "/locks\n");
         plan = BackupPlan.of(Map.of(
                         "backup.stanza", "test",
                         "backup.repository", repository.toString(),

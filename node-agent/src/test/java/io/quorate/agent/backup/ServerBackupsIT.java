@@ -66,7 +66,8 @@ class ServerBackupsIT {
         pgBackRestConfig = Files.writeString(
                 servers.root().resolve("pgbackrest.conf"),
                 "[global]\nrepo1-cipher-type=aes-256-cbc\nrepo1-cipher-pass=secret\ncompress-type=lz4\nrepo1-bundle=y\ndb-exclude=postgres\n"
-                        + "log-level-file=off\nlock-path=" + repository + "/locks\n");
+                        + "log-level-file=off\nspool-path=" + repository + "/spool\nlock-path=" + repository
+                        + "/locks\n");
         plan = plan(Map.of());
         archiving(a);
         serve(a);
