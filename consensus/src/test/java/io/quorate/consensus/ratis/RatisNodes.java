@@ -1,6 +1,5 @@
 package io.quorate.consensus.ratis;
 
-import java.util.function.Predicate;
 import static io.quorate.consensus.model.ClusterStates.NODE_A;
 import static io.quorate.consensus.model.ClusterStates.NODE_B;
 import static io.quorate.consensus.model.ClusterStates.NODE_C;
@@ -36,6 +35,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
@@ -97,7 +97,9 @@ public final class RatisNodes implements LogsUnderTest {
     static RatisNodes bootstrapped(Path root, RaftTuning tuning) throws LogStartException {
         RatisNodes nodes = new RatisNodes(root, tuning).startAll(NODES);
         nodes.apply(BOOTSTRAP);
-        nodes.applyOnce(new ClusterCommand.GrantLease(NODE_A, new Epoch(1), new Evidence.FirstPrimary(), "first primary"), ClusterState::hasHadLease);
+        nodes.applyOnce(
+                new ClusterCommand.GrantLease(NODE_A, new Epoch(1), new Evidence.FirstPrimary(), "first primary"),
+                ClusterState::hasHadLease);
         nodes.awaitEqualStates(nodes.apply(RENEWAL));
         return nodes;
     }
@@ -112,8 +114,12 @@ public final class RatisNodes implements LogsUnderTest {
         List<Member> members = Stream.concat(
                         Stream.of(data(NODE_A)), witnesses.stream().map(nodes::asWitness))
                 .toList();
-        nodes.applyOnce(new ClusterCommand.FoundCluster("orders", members, ClusterSettings.DEFAULT), ClusterState::isBootstrapped);
-        nodes.applyOnce(new ClusterCommand.GrantLease(NODE_A, new Epoch(1), new Evidence.FirstPrimary(), "first primary"), ClusterState::hasHadLease);
+        nodes.applyOnce(
+                new ClusterCommand.FoundCluster("orders", members, ClusterSettings.DEFAULT),
+                ClusterState::isBootstrapped);
+        nodes.applyOnce(
+                new ClusterCommand.GrantLease(NODE_A, new Epoch(1), new Evidence.FirstPrimary(), "first primary"),
+                ClusterState::hasHadLease);
         nodes.apply(RENEWAL);
         nodes.apply(new ClusterCommand.RecordSystemIdentifier(NODE_A, new Epoch(1), ClusterStates.SYSTEM_IDENTIFIER));
         nodes.awaitEqualStates(nodes.apply(new ClusterCommand.UseFormat(ClusterState.FORMAT_VERSION)));

@@ -254,15 +254,22 @@ final class NetworkedCluster implements AutoCloseable {
     /** Runs a command line on a node as its server's user, with the packaged programs. Returns the output. */
     String shell(String name, String line) {
         Map<String, String> environment = Map.of(
-                "PG_CLUSTER_CONF_ROOT", "/nonexistent",
-                "PATH", programs().resolve("bin") + ":" + binaries + ":/usr/sbin:/usr/bin:/bin",
-                "JAVA_HOME", requireNonNull(System.getProperty("java.home")),
-                "XDG_CACHE_HOME", "/dev/null",
-                "QUORATE_CONFIG", node(name).resolve("quorate-agent.yaml").toString(),
+                "PG_CLUSTER_CONF_ROOT",
+                "/nonexistent",
+                "PATH",
+                programs().resolve("bin") + ":" + binaries + ":/usr/sbin:/usr/bin:/bin",
+                "JAVA_HOME",
+                requireNonNull(System.getProperty("java.home")),
+                "XDG_CACHE_HOME",
+                "/dev/null",
+                "QUORATE_CONFIG",
+                node(name).resolve("quorate-agent.yaml").toString(),
                 "CLUSTERCTL_ACCESS",
-                        node(name).resolve("state/tls/operator.pem").toString(),
-                "CLUSTERCTL_LOCAL_SOCKET", "on",
-                "PGHOST", node(name).resolve("state/postgres/socket").toString());
+                node(name).resolve("state/tls/operator.pem").toString(),
+                "CLUSTERCTL_LOCAL_SOCKET",
+                "on",
+                "PGHOST",
+                node(name).resolve("state/postgres/socket").toString());
         return ProgramRun.of(environment, COMMAND, network.on(name, ServerAccount.command(List.of("sh", "-c", line))))
                 .checkedOutput();
     }

@@ -1,6 +1,5 @@
 package io.quorate.deploy.cluster;
 
-import org.junit.jupiter.api.Test;
 import static io.quorate.deploy.cluster.RaftRepairIT.shell;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -12,6 +11,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -88,7 +88,8 @@ class RevertedNodeIT {
             boot(cluster, cluster.shape.witness().orElseThrow());
             boot(cluster, standby);
 
-            cluster.await("the election waits", TIMEOUT, now -> now.hasProblem("no_lease_holder", "waiting for " + primary));
+            cluster.await(
+                    "the election waits", TIMEOUT, now -> now.hasProblem("no_lease_holder", "waiting for " + primary));
             assertThat(cluster.run("clusterctl", "status").stdout()).contains("clusterctl failover --to " + standby);
             boot(cluster, primary);
 
@@ -176,7 +177,10 @@ class RevertedNodeIT {
 
     /** Follows the hint that discards the writes of the current primary instead. */
     private static void keepHistoryOf(String node, LocalCluster cluster) {
-        cluster.awaitThat("the application can write", TIMEOUT, () -> cluster.run("psql", "-c", "CREATE TABLE discarded ()").exitCode() == 0);
+        cluster.awaitThat(
+                "the application can write",
+                TIMEOUT,
+                () -> cluster.run("psql", "-c", "CREATE TABLE discarded ()").exitCode() == 0);
         cluster.succeed("clusterctl", "failover", "--to", node, "--yes");
     }
 
