@@ -112,8 +112,11 @@ class RatisStorageIT {
     @Test
     void a_log_that_ends_before_its_own_snapshot_continues_after_the_snapshot() throws Exception {
         NodeId torn = nodes.other(nodes.awaitLeader());
-        renew(SNAPSHOT_THRESHOLD);
-        nodes.awaitEqualStates(nodes.apply(RENEWAL));
+        // An election adds an entry that the marker protects, so the snapshot must come after the last one.
+        do {
+            renew(SNAPSHOT_THRESHOLD);
+            nodes.awaitEqualStates(nodes.apply(RENEWAL));
+        } while (LogMarker.read(nodes.settings(torn).marker()).orElseThrow().index() > lastSnapshot(torn));
         nodes.stop(torn);
         assertThat(lastSnapshot(torn)).isGreaterThan(SNAPSHOT_THRESHOLD / 2);
 
