@@ -33,7 +33,7 @@ import java.util.stream.Collectors;
  *
  * @param state the cluster state without a lease
  * @param candidates the promises of the nodes that can be elected, best first: ordered by most advanced WAL, then by having been primary when the cluster was stopped, then by
- *     having no known damage, then by the number of usable copies of replication slots, then by having replayed that WAL, then by site, then by priority, then by name
+ *     having no blocked port, then by having no known damage, then by the number of usable copies of replication slots, then by having replayed that WAL, then by site, then by priority, then by name
  * @param promises all promises, including those of nodes that are not candidates
  * @param obstacles at least one reason for every data member that is not a candidate
  * @param affectedByLostWal the nodes that report a {@link LostWal#obstacle}; a candidate need not have their WAL
@@ -127,6 +127,7 @@ public record Candidacy(
         return Comparator.comparing((Promise candidate) -> priority(state, candidate.node()) == 0)
                 .thenComparing(byPosition)
                 .thenComparing(candidate -> !stopped.equals(Optional.of(candidate.node())))
+                .thenComparing(candidate -> PortEvidence.isUnreachable(vacant, candidate.node()))
                 .thenComparing(candidate -> vacant.isDamaged(candidate.node()))
                 .thenComparingInt(candidate -> -usableSlots(vacant, candidate.node()))
                 .thenComparing(candidate -> hasMuchToReplay(vacant, candidate.node()))

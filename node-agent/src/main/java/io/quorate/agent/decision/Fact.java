@@ -51,6 +51,9 @@ public enum Fact {
             Scope.ENDING_HOLDER,
             "a failover is pending to a node that keeps commits which this primary lacks",
             (view, sync) -> LastCopy.isChosenElsewhere(view)),
+    /** This primary is losing its synchronous standbys, and must give way; see {@link UnreachablePrimary}. */
+    UNREACHABLE(Scope.ENDING_HOLDER, "no synchronous standby receives WAL", (view, sync) -> sync.mustGiveWay()),
+    GIVING_WAY(Scope.ENDING_HOLDER, "", (view, sync) -> UnreachablePrimary.isGivingWay(view)),
     RELEASED(
             Scope.ENDED_CLUSTER,
             "the cluster has been detached",

@@ -52,6 +52,7 @@ final class LeaseRules {
                             && !facts.is(Fact.GIVEN_BACK)
                             && facts.isReadOnly(),
                     NodeAction.RELEASE),
+            UnreachablePrimary.RELEASE,
             new NodeRule(
                     "N15",
                     "PostgreSQL has crashed on the primary and a standby can take over: release the lease, or let it expire",

@@ -68,6 +68,7 @@ public final class AgentLoop implements AutoCloseable {
     private final NodeActions actions;
     private final Coordinator coordinator;
     private final SuspicionMonitor suspicionMonitor;
+    private final PortWatch ports;
     private final CatchUp catchUp;
     private final StatusPublisher ownStatus;
     private final DecisionReporter reporter;
@@ -127,6 +128,7 @@ public final class AgentLoop implements AutoCloseable {
         coordinator = new Coordinator(
                 parts.self(), parts.bootstrapCommand(), parts.log(), parts.journal(), this::post, parts.nanoTime());
         suspicionMonitor = parts.newSuspicionMonitor(this::post);
+        ports = new PortWatch(parts, this::post);
         catchUp = new CatchUp(parts.log(), parts.proposals(), this::post, parts.nanoTime());
         reporter = new DecisionReporter(parts.self(), parts.journal());
         thread = new Thread(this::run, "agent-loop");
@@ -376,7 +378,9 @@ public final class AgentLoop implements AutoCloseable {
                 operations.abortIfAbortable();
             }
             operations.abortForReinit(memory.view());
-            yieldToElection(ElectionDemand.of(view(state, server.get())));
+            NodeView before = view(state, server.get());
+            memory.recordProbes(ports.update(before, sync.probeRequest()));
+            yieldToElection(ElectionDemand.of(before));
             if (actions.stop().interruptForClusterStop(state)) {
                 requests.complete(ActionResult.failed("an operator has stopped the cluster"));
             }
@@ -423,6 +427,10 @@ public final class AgentLoop implements AutoCloseable {
             memory.decided(view, facts, decision.action());
             if (isClosed || isFenced || decision.action() == NodeAction.WAIT) {
                 return;
+            }
+            if (decision.action() == NodeAction.END_AT_ONCE && standbys.mustGiveWay()) {
+                ports.recordGivingWay(view.state().lastEpoch(), Duration.ZERO);
+                memory.recordProbes(ports.update(view, sync.probeRequest()));
             }
             boolean isMoreToDo = actions.perform(decision, view, standbys);
             guard = parts.guard().view();
@@ -534,6 +542,7 @@ public final class AgentLoop implements AutoCloseable {
         awaitExit();
         watch.close();
         suspicionMonitor.close();
+        ports.close();
         operations.close();
         emergencyStop.close();
     }

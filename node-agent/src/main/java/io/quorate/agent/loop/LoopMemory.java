@@ -14,6 +14,7 @@ import io.quorate.agent.observation.FlushedWal;
 import io.quorate.agent.observation.NodeMemory;
 import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.OrphanTracker;
+import io.quorate.agent.observation.PortReport;
 import io.quorate.agent.observation.ReceiverState;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.ServerObservation;
@@ -109,6 +110,7 @@ final class LoopMemory {
     private ServerRequest request = ServerRequest.NONE;
     private boolean isStopping;
     private DetectorResult detectorResult = DetectorResult.NONE;
+    private Optional<PortReport> ports = Optional.empty();
 
     LoopMemory(LongSupplier nanoTime, CrashPolicy crashPolicy) {
         uptime = new Stopwatch(nanoTime);
@@ -169,7 +171,8 @@ final class LoopMemory {
                 request,
                 unfinished.isPresent(),
                 isStopping,
-                detectorResult);
+                detectorResult,
+                ports);
     }
 
     /** Records a decision of the node's rules, which affects how the server is started after it has stopped. */
@@ -198,6 +201,10 @@ final class LoopMemory {
     void recordPort(boolean isClosed) {
         boolean isBlocking = rejectingClients.elapsed().compareTo(BlockedClients.LIMIT) > 0;
         port = isClosed ? TcpPort.CLOSED : isBlocking ? TcpPort.BLOCKING : TcpPort.OPEN;
+    }
+
+    void recordProbes(Optional<PortReport> report) {
+        ports = report;
     }
 
     void recordDetectorResult(DetectorResult now) {

@@ -54,6 +54,11 @@ final class StandbyTimers {
         return track(node).notProgressing.elapsed();
     }
 
+    /** Returns true if the standby is disconnected, or has been stalled for the given time. */
+    boolean isInterrupted(NodeId node, Duration stall) {
+        return track(node).notConnected.isRunning() || notProgressingFor(node).compareTo(stall) >= 0;
+    }
+
     Duration caughtUpFor(NodeId node) {
         return track(node).caughtUp.elapsed();
     }

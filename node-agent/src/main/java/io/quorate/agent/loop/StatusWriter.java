@@ -96,7 +96,12 @@ final class StatusWriter {
                 server.systemIdentifier(),
                 server.dataDirectory(),
                 server.incarnation(),
-                view.memory().promise().filter(cut -> isPresent(cut, view)).filter(cut -> mayPromise(cut, view)),
+                view.memory()
+                        .promise()
+                        .filter(cut -> isPresent(cut, view))
+                        .filter(cut -> mayPromise(cut, view))
+                        // An unreachable primary has the most WAL, and would be elected again.
+                        .filter(cut -> !facts.is(Fact.GIVING_WAY)),
                 view.memory().detectorResult().unreachableEpoch(),
                 facts.waitsToLeaveQuorum()
                         || facts.is(Fact.STOPPING)
@@ -121,7 +126,8 @@ final class StatusWriter {
                 LogFormats.FIRST,
                 true,
                 LastCopy.acknowledged(view).map(AcknowledgedWal::position),
-                remarks(view, notElectable, failure, serverRemarks));
+                remarks(view, notElectable, failure, serverRemarks),
+                view.memory().ports());
     }
 
     /** Returns true from the request until the clone ends. The server still streams while the checks run. */

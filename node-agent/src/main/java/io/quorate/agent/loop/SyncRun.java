@@ -19,6 +19,7 @@ final class SyncRun {
     private final Epoch epoch;
     private final Lsn recovered;
     private final StandbyTimers tracks;
+    private final StandbyLoss loss;
     private final Stopwatch since;
     private Optional<VerifiedSyncSet> verification;
     private boolean mayHavePendingRecord;
@@ -44,6 +45,7 @@ final class SyncRun {
         this.verification = verification;
         this.mayHavePendingRecord = mayHavePendingRecord;
         this.tracks = new StandbyTimers(nanoTime);
+        this.loss = new StandbyLoss(nanoTime);
         this.since = new Stopwatch(nanoTime);
         since.restart();
     }
@@ -102,6 +104,10 @@ final class SyncRun {
 
     Lsn recovered() {
         return recovered;
+    }
+
+    StandbyLoss loss() {
+        return loss;
     }
 
     StandbyTimers tracks() {

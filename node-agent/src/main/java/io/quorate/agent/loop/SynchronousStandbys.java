@@ -160,6 +160,12 @@ final class SynchronousStandbys {
         current.get()
                 .tracks()
                 .update(observation.replication(), observation.epoch(), StandbyStatuses.of(state, self), end.get());
+        current.get().loss().update(state, current.get().tracks());
+    }
+
+    /** Returns the number with which this primary asks the other nodes to probe its port, or 0. */
+    long probeRequest() {
+        return current.map(run -> run.loss().request()).orElse(0L);
     }
 
     /**
@@ -195,6 +201,11 @@ final class SynchronousStandbys {
                 desiredStandbys(run, observation, configured.get(), standbys, statuses);
         if (desiredStandbys.isEmpty()) {
             return new SyncWork(new SyncStep.AwaitConfirmation(), unsettled.isPresent(), false);
+        }
+        Optional<SyncWork> instead =
+                run.loss().intercept(node, desiredStandbys.get().keySet());
+        if (instead.isPresent() && unsettled.isEmpty()) {
+            return instead.get();
         }
         SyncView view = view(run, observation, configured.get(), desiredStandbys.get(), standbys, statuses);
         boolean mayAdmit = unsettled.isEmpty() && SyncPlan.mayAdmitClients(view);

@@ -10,10 +10,12 @@ import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.PortProber;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Promoted;
 import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.session.RemoteProbe;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
@@ -78,6 +80,11 @@ public final class WitnessServer implements PostgresServer, ServerProcesses, Lea
     @Override
     public ServerObservation observe() {
         return NOTHING;
+    }
+
+    @Override
+    public Optional<PortProber> portProber() {
+        return Optional.of(RemoteProbe::probe);
     }
 
     @Override

@@ -46,6 +46,7 @@ import java.util.Optional;
  * @param isRequestUnfinished whether this node still has work to do for an operator's request, which a pause allows
  * @param isStopping whether the node is being stopped permanently
  * @param detectorResult the failure detector's findings about the lease holder, or about the other nodes
+ * @param ports the results of probing the other nodes; empty if this node does not probe
  */
 public record NodeMemory(
         Optional<Operation> operation,
@@ -77,7 +78,8 @@ public record NodeMemory(
         ServerRequest request,
         boolean isRequestUnfinished,
         boolean isStopping,
-        DetectorResult detectorResult) {
+        DetectorResult detectorResult,
+        Optional<PortReport> ports) {
 
     /** Returns true if no operation is in progress that stops the server. */
     public boolean leavesServerRunning() {

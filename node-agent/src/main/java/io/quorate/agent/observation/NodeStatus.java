@@ -46,6 +46,7 @@ import java.util.Optional;
  * @param setsSenderTimeout whether its agent sets {@code wal_sender_timeout} in its own connections; false for older
  *     agents, which reserve that parameter and rely on the primary's value
  * @param acknowledged the latest acknowledged position that its WAL contains, because no renewal carries it in a pause
+ * @param ports its probes of the other nodes; empty for a non-voting replica, and for older agents
  */
 public record NodeStatus(
         NodeId node,
@@ -82,7 +83,8 @@ public record NodeStatus(
         LogFormats formats,
         boolean setsSenderTimeout,
         Optional<WalPosition> acknowledged,
-        Remarks remarks) {
+        Remarks remarks,
+        Optional<PortReport> ports) {
 
     /** Returns all messages that the node reports for operators. */
     public List<String> problems() {
@@ -112,6 +114,7 @@ public record NodeStatus(
                 && unreachableEpoch.equals(other.unreachableEpoch)
                 && operation.equals(other.operation)
                 && notElectable.equals(other.notElectable)
+                && ports.map(PortReport::urgentValues).equals(other.ports.map(PortReport::urgentValues))
                 && leavesSync == other.leavesSync
                 && isInMaintenance == other.isInMaintenance
                 && upstream.equals(other.upstream);
@@ -208,6 +211,7 @@ public record NodeStatus(
                 logFormats,
                 setsSenderTimeout,
                 acknowledged,
-                newRemarks);
+                newRemarks,
+                ports);
     }
 }

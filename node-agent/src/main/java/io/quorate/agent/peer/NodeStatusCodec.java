@@ -4,6 +4,7 @@ import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.ElectionPromise;
 import io.quorate.agent.observation.LogFormats;
 import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.observation.PortReport;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.common.Operation;
 import io.quorate.common.Remark;
@@ -16,9 +17,12 @@ import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Timeline;
+import io.quorate.proto.v1.PortProbes;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Converts a node's status to and from protobuf, for the peer service and the admin service. Stateless. */
@@ -67,7 +71,43 @@ public final class NodeStatusCodec {
         status.unreachableEpoch().map(Epoch::number).ifPresent(message::setMissedEpoch);
         status.leaseReport().ifPresent(report -> message.setLeaseFigures(LeaseReportCodec.encode(report)));
         status.leaseRemaining().ifPresent(left -> message.setLeaseRemainingMs(Math.max(0, left.toMillis())));
+        status.ports().map(NodeStatusCodec::portsToProto).ifPresent(message::setPorts);
         return message.build();
+    }
+
+    private static PortProbes portsToProto(PortReport report) {
+        PortProbes.Builder message = PortProbes.newBuilder()
+                .setAnswersLocally(report.answersLocally())
+                .setStreamsWhileBlocked(report.streamsWhileBlocked())
+                .setRequest(report.request())
+                .setClearedRequest(report.clearedRequest());
+        report.reachable().forEach(node -> message.addReachable(node.name()));
+        report.unreachable().forEach(node -> message.addUnreachable(node.name()));
+        report.gaveWay()
+                .ifPresent(last -> message.setGaveWayEpoch(last.epoch().number())
+                        .setGaveWayAgeMs(last.age().toMillis()));
+        return message.build();
+    }
+
+    private static PortReport ports(PortProbes message) throws CodecException {
+        return new PortReport(
+                nodes("reachable", message.getReachableList()),
+                nodes("unreachable", message.getUnreachableList()),
+                message.getAnswersLocally(),
+                message.getStreamsWhileBlocked(),
+                message.getRequest(),
+                message.getClearedRequest(),
+                knownEpoch("gave_way_epoch", message.getGaveWayEpoch())
+                        .map(epoch -> new PortReport.GaveWay(
+                                epoch, Duration.ofMillis(Math.max(0, message.getGaveWayAgeMs())))));
+    }
+
+    private static Set<NodeId> nodes(String field, List<String> names) throws CodecException {
+        Set<NodeId> nodes = new HashSet<>();
+        for (String name : names) {
+            nodes.add(node(field, name));
+        }
+        return nodes;
     }
 
     private static void encode(ElectionPromise promise, io.quorate.proto.v1.NodeStatus.Builder message) {
@@ -143,7 +183,8 @@ public final class NodeStatusCodec {
                 message.hasAcknowledged()
                         ? Optional.of(ModelCodec.fromProto(message.getAcknowledged()))
                         : Optional.empty(),
-                remarks(message));
+                remarks(message),
+                message.hasPorts() ? Optional.of(ports(message.getPorts())) : Optional.empty());
     }
 
     /** Decodes the Raft log formats. Older agents report none, and support only the first format. */

@@ -42,6 +42,11 @@ public interface PostgresServer {
         return Optional.empty();
     }
 
+    /** Returns the means to probe the other nodes' servers, or empty if this implementation has none. */
+    default Optional<PortProber> portProber() {
+        return Optional.empty();
+    }
+
     /** Returns the operations that avoid a clone or a rewind, or empty if this node has no server. */
     default Optional<RejoinSteps> rejoinSteps() {
         return Optional.empty();

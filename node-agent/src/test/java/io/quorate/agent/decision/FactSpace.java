@@ -109,6 +109,9 @@ final class FactSpace {
             visitDetaching(renewals, visitor);
             visitShutdown(Fact.DEMOTING, renewals, visitor);
             visitShutdown(Fact.HISTORY_REJECTED, renewals, visitor);
+            if (standing.isMine()) {
+                visitShutdown(server == Server.PRIMARY ? Fact.UNREACHABLE : Fact.GIVING_WAY, renewals, visitor);
+            }
             visitEager(visitor);
             visitCrashed(renewals, visitor);
             visitPort(visitor);
@@ -243,7 +246,7 @@ final class FactSpace {
             }
         }
 
-        /** Visits a cluster whose primary an operator wants to shut down. */
+        /** Visits a cluster whose primary has a reason to stop. */
         private void visitShutdown(Fact cause, List<Renewal> renewals, Consumer<NodeFacts> visitor) {
             FactSet asked = FactSet.of(cause, Fact.FENCE_STANDS).with(Fact.PAUSED, standing == Standing.MINE_PAUSED);
             for (FactSet facts : List.of(asked, asked.with(Fact.PROMOTION_RECORDED, standing.isMine()))) {

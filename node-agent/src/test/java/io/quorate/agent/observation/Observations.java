@@ -120,7 +120,8 @@ public final class Observations {
                 LogFormats.FIRST,
                 true,
                 Optional.empty(),
-                Remarks.NONE);
+                Remarks.NONE,
+                Optional.empty());
     }
 
     /** Returns the view of the long-running coordinator node-b, which has just received these statuses. */

@@ -297,7 +297,8 @@ public final class StatusBuilder {
                 formats,
                 setsSenderTimeout,
                 acknowledged,
-                remarks);
+                remarks,
+                Optional.empty());
     }
 
     public StatusBuilder acknowledged(WalPosition position) {

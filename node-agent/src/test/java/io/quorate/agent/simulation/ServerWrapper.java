@@ -3,6 +3,7 @@ package io.quorate.agent.simulation;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.PortProber;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Promoted;
 import io.quorate.agent.postgres.RestartSteps;
@@ -28,6 +29,11 @@ public class ServerWrapper implements PostgresServer {
 
     ServerWrapper(PostgresServer real) {
         this.real = real;
+    }
+
+    @Override
+    public Optional<PortProber> portProber() {
+        return real.portProber();
     }
 
     @Override

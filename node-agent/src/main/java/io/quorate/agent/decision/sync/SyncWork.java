@@ -8,8 +8,14 @@ package io.quorate.agent.decision.sync;
  *     before anything else is done
  * @param mayAdmitClients whether enough standbys have confirmed the recovered WAL that no data visible to clients can
  *     be lost
+ * @param mustGiveWay whether the primary must stop instead of dropping its standbys, because they cannot reach it
  */
-public record SyncWork(SyncStep step, boolean isUnsettled, boolean mayAdmitClients) {
+public record SyncWork(SyncStep step, boolean isUnsettled, boolean mayAdmitClients, boolean mustGiveWay) {
+    /** Creates the work of a node that remains the primary. */
+    public SyncWork(SyncStep step, boolean isUnsettled, boolean mayAdmitClients) {
+        this(step, isUnsettled, mayAdmitClients, false);
+    }
+
     /** The value for a node that is not the primary. */
     public static final SyncWork NONE = new SyncWork(new SyncStep.Keep(), false, false);
 

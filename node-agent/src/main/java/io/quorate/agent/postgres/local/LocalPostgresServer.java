@@ -6,6 +6,7 @@ import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.observation.UpstreamAnswer;
 import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.PortProber;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.Promoted;
 import io.quorate.agent.postgres.Rebuilder;
@@ -54,6 +55,7 @@ import io.quorate.agent.postgres.rejoin.LocalRejoinSteps;
 import io.quorate.agent.postgres.rejoin.Rebuilds;
 import io.quorate.agent.postgres.rejoin.RewindRun;
 import io.quorate.agent.postgres.repair.ClusterRoles;
+import io.quorate.agent.postgres.session.RemoteProbe;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.slots.ConsumerSlots;
 import io.quorate.agent.postgres.slots.StandbySlots;
@@ -165,6 +167,11 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
         isHolder = state.lease()
                 .filter(lease -> lease.holder().equals(context.settings().node()))
                 .isPresent();
+    }
+
+    @Override
+    public Optional<PortProber> portProber() {
+        return Optional.of(RemoteProbe::probe);
     }
 
     @Override

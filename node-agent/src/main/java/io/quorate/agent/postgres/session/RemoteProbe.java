@@ -1,11 +1,14 @@
 package io.quorate.agent.postgres.session;
 
+import io.quorate.agent.postgres.PortProber;
+import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.consensus.transport.HostName;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import org.slf4j.Logger;
@@ -29,16 +32,28 @@ public final class RemoteProbe {
      * server, never that the server is down.
      */
     public static boolean responds(String host, int port, Duration limit) {
+        return probe(host, port, limit) == PortProber.Result.REPLIED;
+    }
+
+    /** Works like {@link #responds}, but distinguishes a blocked port from an overloaded server. */
+    public static PortProber.Result probe(Upstream server, Duration limit) {
+        return probe(server.host(), server.port(), limit);
+    }
+
+    private static PortProber.Result probe(String host, int port, Duration limit) {
+        boolean isConnected = false;
         InetSocketAddress address = HostName.socketAddress(host, port);
         Deadline deadline = Deadline.in(limit);
         try (Socket socket = new Socket(Proxy.NO_PROXY)) {
             socket.connect(address, millis(deadline));
+            isConnected = true;
             socket.getOutputStream().write(request());
             socket.setSoTimeout(millis(deadline));
-            return socket.getInputStream().read() >= 0;
+            return socket.getInputStream().read() >= 0 ? PortProber.Result.REPLIED : PortProber.Result.FAILED;
         } catch (IOException silent) {
             LOG.atDebug().log("the postmaster at {} did not respond: {}", address, silent.toString());
-            return false;
+            boolean isSlow = isConnected && silent instanceof SocketTimeoutException;
+            return isSlow || address.isUnresolved() ? PortProber.Result.UNKNOWN : PortProber.Result.FAILED;
         }
     }
 
