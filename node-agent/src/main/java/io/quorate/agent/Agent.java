@@ -15,6 +15,7 @@ import io.quorate.agent.api.RetainedService;
 import io.quorate.agent.api.SupportService;
 import io.quorate.agent.backup.BackupSchedule;
 import io.quorate.agent.bootstrap.BootstrapResult;
+import io.quorate.agent.bootstrap.NewClusterFile;
 import io.quorate.agent.cli.Version;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
@@ -380,7 +381,8 @@ public final class Agent implements AutoCloseable {
         DetachFile detachFile = new DetachFile(config.directories().state());
         opened(DetachWatch.start(config.node(), log, detachFile, () -> ended.complete(AgentExit.STOPPED)));
         opened(KnownAddresses.start(config.directories().state(), log));
-        opened(FormatReconciler.start(log, log, board, journal));
+        boolean isNewCluster = new NewClusterFile(config.directories().state()).exists();
+        opened(FormatReconciler.start(log, log, board, journal, isNewCluster));
         slotCheck = opened(SlotReconciler.start(config.node(), log, board, journal, local.settings()))::riskOfStop;
         opened(ServerReconciler.start(config.node(), log, board, journal, local.upkeep()));
         opened(ArchiveReconciler.start(config.node(), log, board, journal, local.archive()));

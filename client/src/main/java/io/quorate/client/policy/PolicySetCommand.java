@@ -8,6 +8,7 @@ import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.FormatWait;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.Requester;
+import io.quorate.common.status.PolicyValues;
 import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ChangePolicyReply;
 import io.quorate.proto.v1.ChangePolicyRequest;
@@ -51,7 +52,7 @@ final class PolicySetCommand implements Callable<Integer> {
             arity = "1..*",
             paramLabel = "NAME=VALUE",
             description =
-                    "New value of durability, acknowledgements, max_lag_on_failover, eager_failover, lease.duration, lease.margin, lease.renewal_interval, synchronous_site, preferred_site or failback_after.")
+                    "New value of durability, acknowledgements, max_lag_on_failover, eager_failover, lease.duration, lease.margin, lease.renewal_interval, synchronous_site, preferred_site, failback_after or degraded_switchover.")
     private List<String> assignments = new ArrayList<>();
 
     @Option(
@@ -69,8 +70,11 @@ final class PolicySetCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         ChangePolicyRequest dryRun = request().setDryRun(true).build();
+        int format = PolicyValues.setsDegradedSwitchover(dryRun)
+                ? FormatWait.DEGRADED_FORMAT
+                : FormatWait.RECONFIGURATION_FORMAT;
         try (ClusterClient client = invocation.connect()) {
-            Outcome<ChangePolicyReply> plan = FormatWait.await(invocation, client)
+            Outcome<ChangePolicyReply> plan = FormatWait.await(invocation, client, format)
                     .then(status -> client.changePolicy(dryRun, invocation.atLeast(REQUEST_TIMEOUT)));
             return invocation.report(plan, reply -> change(client, reply)).number();
         }

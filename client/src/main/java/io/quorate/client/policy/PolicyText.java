@@ -165,5 +165,6 @@ final class PolicyText {
         json.field("synchronous_site", PolicyValues.synchronousSite(policy));
         json.field("preferred_site", DisplayNames.orNull(policy.getPreferredSite()));
         json.field("failback_after_ms", policy.getFailbackAfterMs());
+        json.field("degraded_switchover", policy.getDegradedSwitchover());
     }
 }

@@ -114,7 +114,8 @@ public final class CommandCodec {
     }
 
     private static ClusterCommand useFormat(UseFormat message) throws CodecException {
-        return new ClusterCommand.UseFormat((int) Fields.atLeast(1, "format", message.getVersion()));
+        return new ClusterCommand.UseFormat(
+                (int) Fields.atLeast(1, "format", message.getVersion()), message.getNewCluster());
     }
 
     private static ClusterCommand recoverCluster(RecoverCluster message) throws CodecException {

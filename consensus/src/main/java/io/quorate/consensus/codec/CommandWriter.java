@@ -304,7 +304,8 @@ public final class CommandWriter implements CommandHandler<io.quorate.proto.v1.C
     @Override
     public io.quorate.proto.v1.ClusterCommand useFormat(ClusterCommand.UseFormat command) {
         return envelope()
-                .setUseFormat(UseFormat.newBuilder().setVersion(command.version()))
+                .setUseFormat(
+                        UseFormat.newBuilder().setVersion(command.version()).setNewCluster(command.isNewCluster()))
                 .build();
     }
 

@@ -147,6 +147,7 @@ public final class ModelCodec {
                 .setDurability(toProto(settings.durability()))
                 .setAcknowledgements(settings.acknowledgements())
                 .setMaxLagOnFailoverBytes(settings.maxLagOnFailoverBytes())
+                .setDegradedSwitchover(settings.degradedSwitchover())
                 .setEagerFailover(settings.eagerFailover())
                 .setSynchronousSite(
                         switch (settings.sites().synchronousSite()) {
@@ -181,7 +182,8 @@ public final class ModelCodec {
                         message.getAcknowledgements(),
                         message.getMaxLagOnFailoverBytes(),
                         message.getEagerFailover(),
-                        new SitePolicy(synchronousSite, message.getPreferredSite(), failbackAfter)));
+                        new SitePolicy(synchronousSite, message.getPreferredSite(), failbackAfter),
+                        message.getDegradedSwitchover()));
     }
 
     public static io.quorate.proto.v1.Durability toProto(Durability durability) {

@@ -12,6 +12,9 @@ public record ChangePolicy(PolicyVersion version) implements ClusterCommand.Poli
 
     @Override
     public int formatVersion() {
+        if (version.settings().degradedSwitchover()) {
+            return DEGRADED_FORMAT;
+        }
         return version.settings().sites().equals(SitePolicy.DEFAULT) ? RECONFIGURATION_FORMAT : SITES_FORMAT;
     }
 }

@@ -52,6 +52,9 @@ public sealed interface ClusterCommand {
     /** The first format in which a member can get a new Raft identity and keep its data. */
     int REPAIR_FORMAT = 11;
 
+    /** The first format version that supports switchovers away from a degraded primary. */
+    int DEGRADED_FORMAT = 13;
+
     <R> R accept(CommandHandler<R> handler);
 
     /**
@@ -61,6 +64,10 @@ public sealed interface ClusterCommand {
      */
     default int formatVersion() {
         return EagerFormat.isNeededBy(this) ? EagerFormat.VERSION : ClusterState.FIRST_FORMAT_VERSION;
+    }
+
+    private static int formatOf(ReasonFields fields) {
+        return fields.has(ReasonFields.Flag.DEGRADED) ? DEGRADED_FORMAT : Acknowledgements.FORMAT;
     }
 
     /** A command that changes the policy of a running cluster. */
@@ -129,7 +136,7 @@ public sealed interface ClusterCommand {
 
         @Override
         public int formatVersion() {
-            return fields.isPresent() ? Acknowledgements.FORMAT : ClusterCommand.super.formatVersion();
+            return fields.isPresent() ? formatOf(fields.get()) : ClusterCommand.super.formatVersion();
         }
 
         @Override
@@ -230,7 +237,7 @@ public sealed interface ClusterCommand {
 
         @Override
         public int formatVersion() {
-            return fields.isPresent() ? Acknowledgements.FORMAT : ClusterCommand.super.formatVersion();
+            return fields.isPresent() ? formatOf(fields.get()) : ClusterCommand.super.formatVersion();
         }
 
         @Override
@@ -401,7 +408,7 @@ public sealed interface ClusterCommand {
         @Override
         public int formatVersion() {
             if (fields.isPresent()) {
-                return Acknowledgements.FORMAT;
+                return formatOf(fields.get());
             }
             return isInPause ? PAUSE_FORMAT : ClusterState.FIRST_FORMAT_VERSION;
         }
@@ -539,8 +546,14 @@ public sealed interface ClusterCommand {
      * Switches the cluster to a later format version. Propose this only when every member supports the format and has
      * stored its Raft log so that no older agent can open it. An agent that does not know this command would reject
      * commands that the other agents apply.
+     *
+     * @param isNewCluster true if the cluster was created by a version that enables {@code degraded_switchover} by default
      */
-    record UseFormat(int version) implements ClusterCommand {
+    record UseFormat(int version, boolean isNewCluster) implements ClusterCommand {
+        public UseFormat(int version) {
+            this(version, false);
+        }
+
         @Override
         public <R> R accept(CommandHandler<R> handler) {
             return handler.useFormat(this);

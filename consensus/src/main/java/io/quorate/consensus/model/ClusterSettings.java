@@ -15,6 +15,7 @@ import java.time.Duration;
  *     {@link Durability#ASYNC}
  * @param eagerFailover true if a lease holder may be suspected of having failed, and the next lease granted before the
  *     current one expires
+ * @param degradedSwitchover true if a primary that stays much slower than a standby requests a switchover
  */
 public record ClusterSettings(
         Duration leaseDuration,
@@ -24,7 +25,8 @@ public record ClusterSettings(
         int acknowledgements,
         long maxLagOnFailoverBytes,
         boolean eagerFailover,
-        SitePolicy sites) {
+        SitePolicy sites,
+        boolean degradedSwitchover) {
     public static final int MAX_ACKNOWLEDGEMENTS = 6;
 
     public static final ClusterSettings DEFAULT = new ClusterSettings(
@@ -46,7 +48,7 @@ public record ClusterSettings(
         }
     }
 
-    /** Creates settings with the default policy for sites. */
+    /** Creates settings with the default policy for sites, and without switchovers away from a degraded primary. */
     public ClusterSettings(
             Duration leaseDuration,
             Duration leaseMargin,
@@ -63,7 +65,8 @@ public record ClusterSettings(
                 acknowledgements,
                 maxLagOnFailoverBytes,
                 eagerFailover,
-                SitePolicy.DEFAULT);
+                SitePolicy.DEFAULT,
+                false);
     }
 
     /** Creates settings with eager failover disabled. */
@@ -86,7 +89,8 @@ public record ClusterSettings(
                 acknowledgements,
                 maxLagOnFailoverBytes,
                 isOn,
-                sites);
+                sites,
+                degradedSwitchover);
     }
 
     public ClusterSettings withSites(SitePolicy policy) {
@@ -98,12 +102,34 @@ public record ClusterSettings(
                 acknowledgements,
                 maxLagOnFailoverBytes,
                 eagerFailover,
-                policy);
+                policy,
+                degradedSwitchover);
     }
 
     public ClusterSettings withMaxLagOnFailover(long bytes) {
         return new ClusterSettings(
-                leaseDuration, leaseMargin, renewalInterval, durability, acknowledgements, bytes, eagerFailover, sites);
+                leaseDuration,
+                leaseMargin,
+                renewalInterval,
+                durability,
+                acknowledgements,
+                bytes,
+                eagerFailover,
+                sites,
+                degradedSwitchover);
+    }
+
+    public ClusterSettings withDegradedSwitchover(boolean isOn) {
+        return new ClusterSettings(
+                leaseDuration,
+                leaseMargin,
+                renewalInterval,
+                durability,
+                acknowledgements,
+                maxLagOnFailoverBytes,
+                eagerFailover,
+                sites,
+                isOn);
     }
 
     public boolean isAsync() {

@@ -69,7 +69,7 @@ public record ClusterState(
         Optional<StandbyCluster> standby,
         Acknowledgements acknowledgements) {
     /** The latest format version that this version of Quorate supports. */
-    public static final int FORMAT_VERSION = 12;
+    public static final int FORMAT_VERSION = 13;
     /** The format version in which every cluster is created. */
     public static final int FIRST_FORMAT_VERSION = 1;
 

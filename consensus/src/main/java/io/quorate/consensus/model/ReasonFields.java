@@ -32,7 +32,9 @@ public record ReasonFields(
         DECLARED_DOWN,
         SUSPECTED,
         OPERATION_FAILED,
-        ADDRESSES_CHANGED
+        ADDRESSES_CHANGED,
+        /** The primary has requested the switchover because it is degraded. A grant during that switchover has the flag too. */
+        DEGRADED
     }
 
     public ReasonFields {

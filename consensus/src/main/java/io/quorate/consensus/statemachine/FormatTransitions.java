@@ -1,11 +1,16 @@
 package io.quorate.consensus.statemachine;
 
+import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.UseFormat;
 import io.quorate.consensus.command.Rejection.Code;
 import io.quorate.consensus.command.Transition;
 import io.quorate.consensus.model.Acknowledgements;
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.PolicyLog;
+import io.quorate.consensus.model.PolicyVersion;
+import io.quorate.consensus.model.StateBuilder;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /**
  * Applies the command that changes the cluster's format version. The proposer checks beforehand that every member
@@ -33,12 +38,31 @@ final class FormatTransitions {
             return Transition.rejected(
                     state, Code.RECORDED_MEANWHILE, "the cluster already uses format version " + state.formatVersion());
         }
-        return Transition.applied(state.change()
-                .formatVersion(command.version())
+        boolean getsDefault = command.isNewCluster()
+                && state.formatVersion() < ClusterCommand.DEGRADED_FORMAT
+                && command.version() >= ClusterCommand.DEGRADED_FORMAT;
+        StateBuilder next = getsDefault ? withDegradedSwitchover(state) : state.change();
+        return Transition.applied(next.formatVersion(command.version())
                 .acknowledgements(
                         command.version() < Acknowledgements.FORMAT
                                 ? state.acknowledgements()
                                 : AcknowledgementTransitions.migrated(state))
                 .build());
+    }
+
+    /** Enables the setting in every version of the policy, as if the cluster had been created with it. */
+    private static StateBuilder withDegradedSwitchover(ClusterState state) {
+        UnaryOperator<PolicyVersion> enable = version -> new PolicyVersion(
+                version.number(),
+                version.settings().withDegradedSwitchover(true),
+                version.requestedBy(),
+                version.changedAtMs());
+        PolicyLog log = state.policies();
+        return state.change()
+                .settings(state.settings().withDegradedSwitchover(true))
+                .policies(new PolicyLog(
+                        log.versions().stream().map(enable).toList(),
+                        log.outgoing().map(enable),
+                        log.asyncSwitches()));
     }
 }

@@ -37,6 +37,7 @@ import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import io.quorate.consensus.statemachine.QuorumRecovery;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -292,7 +293,11 @@ public final class CommandSamples {
                 new ClusterCommand.ReportPromoted(
                         NODE_A, EPOCH, new Timeline(3), new Timeline(2), new Lsn(8), -5, true));
         Optional<ReasonFields> fields = Optional.of(new ReasonFields(
-                PromotionCause.SWITCHOVER, Set.of(Flag.values()), Optional.of(NODE_A), List.of(NODE_C), true));
+                PromotionCause.SWITCHOVER,
+                EnumSet.range(Flag.REQUESTED, Flag.ADDRESSES_CHANGED),
+                Optional.of(NODE_A),
+                List.of(NODE_C),
+                true));
         samples.put(
                 "grant-fields",
                 new ClusterCommand.GrantLease(NODE_A, EPOCH, new Evidence.FirstPrimary(), "any", fields));
@@ -303,6 +308,20 @@ public final class CommandSamples {
                 "switchover-fields",
                 new ClusterCommand.BeginSwitchover(
                         1, Switchover.Kind.FAILOVER, Optional.empty(), NODE_A, "ops", false, fields));
+        samples.put("use-format-new-cluster", new ClusterCommand.UseFormat(13, true));
+        samples.put(
+                "policy-degraded",
+                new ChangePolicy(new PolicyVersion(1, ClusterSettings.DEFAULT.withDegradedSwitchover(true), "ops", 1)));
+        samples.put(
+                "switchover-degraded",
+                new ClusterCommand.BeginSwitchover(
+                        1,
+                        Switchover.Kind.SWITCHOVER,
+                        Optional.of(NODE_A),
+                        NODE_C,
+                        "node-a",
+                        false,
+                        Optional.of(ReasonFields.NONE.with(Flag.DEGRADED))));
         samples.put("kept-wal", new RecordKeptWal(NODE_A, true, Optional.of(new Timeline(3))));
         samples.put("repair-voter", new RepairVoter(NODE_A, 1, 2, "10.0.0.1:7400"));
     }

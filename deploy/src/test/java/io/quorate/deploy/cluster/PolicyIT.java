@@ -106,6 +106,20 @@ class PolicyIT {
         }
     }
 
+    @Test
+    void degraded_switchover_is_on_in_a_new_cluster_until_an_operator_turns_it_off() throws Exception {
+        try (LocalCluster cluster = LocalCluster.up(3, BackupRepository.LONG_LEASE)) {
+            cluster.awaitHealthy(TIMEOUT);
+
+            assertThat(set(cluster, "degraded_switchover=true")).contains("policy 0 is active");
+            set(cluster, "max_lag_on_failover=1MB");
+            assertThat(policy(cluster, "show")).containsPattern("degraded_switchover +true +true");
+
+            set(cluster, "degraded_switchover=false");
+            assertThat(policy(cluster, "history")).containsPattern("2 +active .* degraded_switchover=false");
+        }
+    }
+
     private static String awaitOtherPrimary(LocalCluster cluster, String old) {
         return cluster.await(
                         "another node is the primary",

@@ -35,7 +35,9 @@ class ReleasedClusterIT {
             assertThat(cluster.succeed("clusterctl", "member", "list")).containsPattern("n3 .* 70\\b");
             cluster.awaitThat(
                     "the cluster uses the latest format",
-                    () -> cluster.run("clusterctl", "events").stdout().contains("switched to Raft log format 12"));
+                    () -> cluster.run("clusterctl", "events").stdout().contains("switched to Raft log format 13"));
+            assertThat(cluster.succeed("clusterctl", "policy", "show"))
+                    .containsPattern("degraded_switchover +false +false");
         }
     }
 

@@ -21,7 +21,7 @@ class RollingUpgradeIT {
     private static final String FIRST_RELEASE = "e4f5f91";
     private static final String RELEASE_WITH_BACKUPS = "d5d084c2";
     private static final Duration AGENT_TIMEOUT = Duration.ofSeconds(60);
-    private static final String NEXT_FORMAT = "switched to Raft log format 12";
+    private static final String NEXT_FORMAT = "switched to Raft log format 13";
 
     @TempDir
     static Path folder;

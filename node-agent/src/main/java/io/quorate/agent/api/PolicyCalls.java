@@ -35,7 +35,12 @@ final class PolicyCalls {
 
     CompletableFuture<ChangePolicyReply> change(ChangePolicyRequest request) {
         commands.requireCoordinator();
-        commands.requireFormat(ClusterCommand.RECONFIGURATION_FORMAT);
+        // Even "false" needs the later format, because a new cluster enables the setting when it switches to that
+        // format.
+        commands.requireFormat(
+                PolicyValues.setsDegradedSwitchover(request)
+                        ? ClusterCommand.DEGRADED_FORMAT
+                        : ClusterCommand.RECONFIGURATION_FORMAT);
         ClusterView view = views.now();
         PolicyVersion before = view.state().desiredPolicy();
         if (request.hasAfter() && request.getAfter() != before.number()) {

@@ -304,6 +304,7 @@ public final class BootstrapProcess {
             try {
                 // An earlier cluster of the same name may have left it.
                 Files.deleteIfExists(config.directories().raftMarker());
+                new NewClusterFile(config.directories().state()).set(!record.hasJoined());
                 files.writeMarker(record);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);

@@ -1,5 +1,6 @@
 package io.quorate.agent.config;
 
+import io.quorate.common.status.PolicyValues;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.Placement;
 import io.quorate.consensus.model.SitePolicy;
@@ -11,12 +12,14 @@ import java.util.TreeSet;
 
 /** Parses changes of the policy, which have the names and the syntax of the agent configuration file. */
 public final class PolicyAssignments {
-    // The agent configuration file does not have these three settings.
+    // The agent configuration file does not have these four settings.
     private static final Setting<SitePolicy.SynchronousSite> SYNCHRONOUS_SITE =
             Setting.required("synchronous_site", Scope.SHARED, Format.SYNCHRONOUS_SITE);
     private static final Setting<String> PREFERRED_SITE = Setting.required("preferred_site", Scope.SHARED, Format.NAME);
     private static final Setting<Duration> FAILBACK_AFTER =
             Setting.required("failback_after", Scope.SHARED, Format.duration(Duration.ZERO, Duration.ofDays(7)));
+    private static final Setting<Boolean> DEGRADED_SWITCHOVER =
+            Setting.required(PolicyValues.DEGRADED_SWITCHOVER, Scope.SHARED, Format.SWITCH);
 
     private final Map<String, String> texts;
 
@@ -31,7 +34,8 @@ public final class PolicyAssignments {
      */
     public static ClusterSettings apply(ClusterSettings policy, Map<String, String> texts) {
         Set<String> names = new TreeSet<>(ActiveSettings.POLICY.keySet());
-        names.addAll(List.of(SYNCHRONOUS_SITE.path(), PREFERRED_SITE.path(), FAILBACK_AFTER.path()));
+        names.addAll(List.of(
+                SYNCHRONOUS_SITE.path(), PREFERRED_SITE.path(), FAILBACK_AFTER.path(), DEGRADED_SWITCHOVER.path()));
         for (String name : texts.keySet()) {
             if (!names.contains(name)) {
                 throw new IllegalArgumentException(
@@ -60,7 +64,8 @@ public final class PolicyAssignments {
                 new SitePolicy(
                         value(SYNCHRONOUS_SITE, sites.synchronousSite()),
                         preferred.equals(Placement.NO_SITE) ? "" : preferred,
-                        value(FAILBACK_AFTER, sites.failbackAfter())));
+                        value(FAILBACK_AFTER, sites.failbackAfter())),
+                value(DEGRADED_SWITCHOVER, policy.degradedSwitchover()));
     }
 
     private <T> T value(Setting<T> setting, T current) {

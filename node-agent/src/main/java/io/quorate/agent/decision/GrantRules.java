@@ -234,7 +234,15 @@ final class GrantRules {
                         fields.expectsAllWalOf().stream().map(NodeId::name).map(LegacyText::expectsAllWal),
                         fields.reliedOn().stream().map(NodeId::name).map(LegacyText::reliedOnPromise))
                 .collect(Collectors.joining());
+        boolean isDegraded = view.state()
+                .switchover()
+                .filter(pending -> pending.fields().has(Flag.DEGRADED))
+                .isPresent();
         return new Propose(new GrantLease(
-                to, view.state().lastEpoch().next(), evidence, reason + reliance, fields.in(view.state())));
+                to,
+                view.state().lastEpoch().next(),
+                evidence,
+                reason + reliance,
+                fields.with(Flag.DEGRADED, isDegraded).in(view.state())));
     }
 }

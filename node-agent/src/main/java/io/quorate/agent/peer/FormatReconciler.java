@@ -5,6 +5,7 @@ import io.quorate.agent.events.Journal;
 import io.quorate.agent.events.Note;
 import io.quorate.agent.os.PeriodicTask;
 import io.quorate.common.EventCode;
+import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.UseFormat;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.LogStorage;
@@ -27,17 +28,20 @@ public final class FormatReconciler implements AutoCloseable {
     private final LogStorage storage;
     private final StatusBoard board;
     private final Journal journal;
+    private final boolean isNewCluster;
     private final PeriodicTask task = PeriodicTask.of("format", this::reconcile, FormatReconciler::logFailure);
 
-    FormatReconciler(ClusterLog log, LogStorage storage, StatusBoard board, Journal journal) {
+    FormatReconciler(ClusterLog log, LogStorage storage, StatusBoard board, Journal journal, boolean isNewCluster) {
         this.log = log;
         this.storage = storage;
         this.board = board;
         this.journal = journal;
+        this.isNewCluster = isNewCluster;
     }
 
-    public static FormatReconciler start(ClusterLog log, LogStorage storage, StatusBoard board, Journal journal) {
-        FormatReconciler reconciler = new FormatReconciler(log, storage, board, journal);
+    public static FormatReconciler start(
+            ClusterLog log, LogStorage storage, StatusBoard board, Journal journal, boolean isNewCluster) {
+        FormatReconciler reconciler = new FormatReconciler(log, storage, board, journal, isNewCluster);
         reconciler.task.start(INTERVAL, INTERVAL);
         return reconciler;
     }
@@ -56,7 +60,8 @@ public final class FormatReconciler implements AutoCloseable {
             storage.storeInFormat(plan.storable());
         }
         if (plan.usable() > state.formatVersion() && log.leadership().isSelfReady() && !hasRemovedVoter(state)) {
-            UseFormat next = new UseFormat(plan.usable());
+            UseFormat next =
+                    new UseFormat(plan.usable(), isNewCluster && plan.usable() >= ClusterCommand.DEGRADED_FORMAT);
             var unused = log.propose(next, PROPOSAL_DEADLINE).thenAccept(outcome -> report(state, next, outcome));
         }
     }

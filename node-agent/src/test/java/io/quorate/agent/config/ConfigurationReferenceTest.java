@@ -39,9 +39,10 @@ class ConfigurationReferenceTest {
 
     @Test
     void every_setting_that_the_raft_log_records_is_marked_as_fixed() {
-        // The policy for sites is not part of the file.
+        // The policy for sites and degraded_switchover are not part of the file.
         assertThat(ClusterSettings.class.getRecordComponents())
                 .filteredOn(component -> component.getType() != SitePolicy.class)
+                .filteredOn(component -> !component.getName().equals("degradedSwitchover"))
                 .hasSameSizeAs(CLUSTER_SETTINGS);
     }
 

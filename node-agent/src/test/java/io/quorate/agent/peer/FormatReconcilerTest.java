@@ -27,7 +27,7 @@ public class FormatReconcilerTest {
     private final ScriptedLog log = new ScriptedLog()
             .answering(command -> new ProposalOutcome.Applied(7))
             .state(state);
-    private final FormatReconciler task = new FormatReconciler(log, storage, board, notes::add);
+    private final FormatReconciler task = new FormatReconciler(log, storage, board, notes::add, false);
 
     private long sequence;
 
@@ -118,5 +118,18 @@ public class FormatReconcilerTest {
         task.reconcile();
 
         assertThat(log.proposed()).isEmpty();
+    }
+
+    @Test
+    void a_new_cluster_is_marked_only_in_a_command_that_all_members_can_read() {
+        FormatReconciler creator = new FormatReconciler(log, storage, board, notes::add, true);
+        log.leading(ClusterStates.NODE_A);
+
+        allMembersStore(12);
+        creator.reconcile();
+        allMembersStore(13);
+        creator.reconcile();
+
+        assertThat(log.proposed()).containsExactly(new UseFormat(12, false), new UseFormat(13, true));
     }
 }

@@ -41,7 +41,8 @@ final class SiteProfile {
                 layout.length() == 5 && dice.happens(0.3) ? 2 : 1,
                 usual.maxLagOnFailoverBytes(),
                 false,
-                new SitePolicy(site, "", Duration.ZERO));
+                new SitePolicy(site, "", Duration.ZERO),
+                false);
         List<Integer> priorities = new ArrayList<>(Collections.nCopies(layout.length(), Member.DEFAULT_PRIORITY));
         priorities.set(dice.between(0, layout.length() - 1), dice.oneOf(List.of(0, 20, 50, 80, 80)));
         boolean cascades = dice.happens(0.4);

@@ -1,6 +1,7 @@
 package io.quorate.common.status;
 
 import io.quorate.common.Quantities;
+import io.quorate.proto.v1.ChangePolicyRequest;
 import io.quorate.proto.v1.ClusterSettings;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -10,6 +11,8 @@ import java.util.stream.Collectors;
 
 /** Formats a policy with the names and values that {@code clusterctl policy set} accepts. */
 public final class PolicyValues {
+    public static final String DEGRADED_SWITCHOVER = "degraded_switchover";
+
     private PolicyValues() {}
 
     /** Returns the values by name, in the order in which they are displayed. */
@@ -25,6 +28,7 @@ public final class PolicyValues {
         values.put("lease.margin", Quantities.of(Duration.ofMillis(policy.getLeaseMarginMs())));
         values.put("lease.renewal_interval", Quantities.of(Duration.ofMillis(policy.getRenewalIntervalMs())));
         values.putAll(ofSites(policy));
+        values.put(DEGRADED_SWITCHOVER, Boolean.toString(policy.getDegradedSwitchover()));
         return values;
     }
 
@@ -34,6 +38,12 @@ public final class PolicyValues {
         values.put("preferred_site", policy.getPreferredSite().isEmpty() ? "none" : policy.getPreferredSite());
         values.put("failback_after", Quantities.of(Duration.ofMillis(policy.getFailbackAfterMs())));
         return values;
+    }
+
+    /** Returns true if the request assigns any value to {@code degraded_switchover}. */
+    public static boolean setsDegradedSwitchover(ChangePolicyRequest request) {
+        return request.getAssignmentsList().stream()
+                .anyMatch(each -> each.getName().equals(DEGRADED_SWITCHOVER));
     }
 
     public static String synchronousSite(ClusterSettings policy) {

@@ -18,6 +18,7 @@ import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.ClusterState;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -72,9 +73,16 @@ class PolicyChangeTest {
     }
 
     @Test
+    void a_change_of_another_setting_keeps_degraded_switchover() {
+        assertThat(PolicyAssignments.apply(policy("degraded_switchover=true"), Map.of("durability", "strict"))
+                        .degradedSwitchover())
+                .isTrue();
+    }
+
+    @Test
     void a_displayed_policy_can_be_set_again() {
         String all =
-                "durability=strict acknowledgements=2 max_lag_on_failover=0kB eager_failover=true lease.duration=2min lease.margin=1500ms lease.renewal_interval=3s";
+                "durability=strict acknowledgements=2 max_lag_on_failover=0kB eager_failover=true lease.duration=2min lease.margin=1500ms lease.renewal_interval=3s degraded_switchover=true";
 
         assertThat(PolicyValues.assignments(ModelCodec.toProto(policy(all)))).isEqualTo(all);
     }
