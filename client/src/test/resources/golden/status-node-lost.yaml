@@ -75,6 +75,7 @@ members:
   site: null
   voter: true
 losses: []
+pools: null
 switchover: null
 release: null
 standby_cluster: null

@@ -94,6 +94,11 @@ public enum ProblemCode {
             "the primary does not accept writes",
             Hint.of(
                     "a new primary needs its standbys to confirm its WAL: start or repair any standby that has a problem")),
+    POOL_CANNOT_REACH_PRIMARY(
+            ProblemSeverity.WRITES_WAIT,
+            "a connection pool cannot reach the primary",
+            Hint.of(
+                    "on the pool's host, check the network path to the primary and the logs of the services quorate-pgbouncer and pgbouncer; a pool causes no failover, so switch over if its host can reach only a standby")),
     SWITCHOVER_PENDING(
             ProblemSeverity.WRITES_WAIT,
             "a switchover or failover is taking unusually long",

@@ -50,7 +50,7 @@ public final class CheckCommand implements Callable<Integer> {
             arity = "0..*",
             completionCandidates = Names.class,
             description =
-                    "Checks to run. Default: all. For the cluster: quorum, primary, sync, pause, lease, backup, access. For each node: role, lag, guard, raft,"
+                    "Checks to run. Default: all. For the cluster: quorum, primary, sync, pause, lease, backup, access, pools. For each node: role, lag, guard, raft,"
                             + " slots, archive, disk, clock, load, clone.")
     private List<String> names = new ArrayList<>();
 

@@ -43,6 +43,8 @@ public final class CheckRunner {
     public List<Finding> run(Collection<Check> checks, Optional<String> node) {
         Stream<Finding> ofCluster = checks.stream()
                 .filter(Check::isClusterWide)
+                // Earlier agents report no pools, which must not make the overall result UNKNOWN.
+                .filter(check -> check != Check.POOLS || checks.size() == 1 || status.hasPools())
                 .map(check -> new Finding(check, Optional.empty(), judge(check, MemberStatus.getDefaultInstance())));
         Stream<Finding> ofNodes = status.getMembersList().stream()
                 .filter(member -> node.map(nameOf(member)::equals).orElse(true))
@@ -80,6 +82,7 @@ public final class CheckRunner {
             case LEASE -> ClusterChecks.lease(status);
             case BACKUP -> ClusterChecks.backup(status);
             case ACCESS -> ClusterChecks.access(status, nowMs);
+            case POOLS -> ClusterChecks.pools(status);
             case ROLE -> StateChecks.role(status, member);
             case LAG -> StateChecks.lag(status, member, limits.of(check));
             case GUARD -> fromAgentReport(member, reply -> AgentChecks.guard(status, reply));

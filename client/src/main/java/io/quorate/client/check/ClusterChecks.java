@@ -1,6 +1,7 @@
 package io.quorate.client.check;
 
 import io.quorate.client.check.Finding.Judgement;
+import io.quorate.common.ProblemCode;
 import io.quorate.common.status.BackupState;
 import io.quorate.common.status.MemberHealth;
 import io.quorate.common.status.PausedPrimary;
@@ -63,6 +64,24 @@ final class ClusterChecks {
 
     static Judgement access(ClusterStatus status, long nowMs) {
         return isConfirmed(status) ? AccessCheck.judge(status.getAccess(), nowMs) : UNCONFIRMED;
+    }
+
+    static Judgement pools(ClusterStatus status) {
+        if (!isConfirmed(status)) {
+            return UNCONFIRMED;
+        }
+        if (!status.hasPools()) {
+            return Judgement.unknown("the agents did not report the connection pools");
+        }
+        int count = status.getPools().getEntriesCount() + status.getPools().getOmitted();
+        return status.getProblemsList().stream()
+                .filter(problem -> ProblemCode.of(problem.getCode()) == ProblemCode.POOL_CANNOT_REACH_PRIMARY)
+                .map(problem -> Judgement.critical(problem.getWhat()))
+                .findFirst()
+                .orElseGet(() -> Judgement.ok(
+                        count == 0
+                                ? "no pool controller is connected"
+                                : "no pool controller reports a fault (" + count + " connected)"));
     }
 
     static Judgement sync(ClusterStatus status) {

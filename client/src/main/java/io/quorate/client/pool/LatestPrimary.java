@@ -18,6 +18,9 @@ final class LatestPrimary {
      */
     private static final Duration EPOCH_EXPIRY = Duration.ofSeconds(15);
 
+    /** The time after which a primary that no agent mentions may have stopped accepting writes. */
+    private static final Duration CONFIRMATION_EXPIRY = Duration.ofSeconds(4);
+
     private final LongSupplier nanoTime;
     private PrimaryNews latest = PrimaryNews.getDefaultInstance();
     private long namedAt;
@@ -43,6 +46,11 @@ final class LatestPrimary {
     /** Returns the current primary, or empty if none has been reported yet. */
     Optional<WritableNode> get() {
         return latest.hasPrimary() ? Optional.of(latest.getPrimary()) : Optional.empty();
+    }
+
+    /** Returns the current primary only while an agent confirms that it accepts writes. */
+    Optional<WritableNode> confirmed() {
+        return get().filter(primary -> nanoTime.getAsLong() - namedAt <= CONFIRMATION_EXPIRY.toNanos());
     }
 
     /**

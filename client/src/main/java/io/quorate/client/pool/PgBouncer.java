@@ -135,7 +135,7 @@ final class PgBouncer implements Pool {
         }
     }
 
-    private static boolean pointsTo(Map<String, String> database, Endpoint primary) {
+    static boolean pointsTo(Map<String, String> database, Endpoint primary) {
         return primary.host().equals(database.get("host"))
                 && String.valueOf(primary.port()).equals(database.get("port"));
     }

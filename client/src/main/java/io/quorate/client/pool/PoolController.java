@@ -44,6 +44,14 @@ final class PoolController {
         return report;
     }
 
+    /** Returns what the pool is expected to reach, or empty while it holds its clients for a switchover. */
+    Optional<PoolProbe.Target> target(WritableNode primary) {
+        String wanted = primary.getPostgresAddress();
+        return pause.isPresent() && !isFailing()
+                ? Optional.empty()
+                : Optional.of(new PoolProbe.Target(Endpoint.parse(wanted), primary.getEpoch(), wanted.equals(address)));
+    }
+
     /** Returns true if the pool is paused but not drained yet, in which case the next step should run immediately. */
     boolean isDraining() {
         return pause.filter(held -> held.switchover() != report.getAnswersSwitchover())

@@ -70,6 +70,7 @@ public final class StatusJson {
                 losses.object(fields -> LossText.write(fields, loss));
             }
         });
+        PoolText.write(json, status);
         writeSwitchover(json, status);
         writeRelease(json, status);
         writeStandbyCluster(json, status);

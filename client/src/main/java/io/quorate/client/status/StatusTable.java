@@ -49,7 +49,7 @@ public final class StatusTable {
         return width.fit(new StatusHeader(style).render(status))
                 + "\n"
                 + table(status)
-                + operations(status)
+                + PoolText.table(status, style) + operations(status)
                 + width.fit(operationsInProgress(members) + new ProblemText(style).render(status));
     }
 
@@ -76,7 +76,7 @@ public final class StatusTable {
                         + new ProblemText(style).render(status))
                 + "\n"
                 + table(status)
-                + operations(status)
+                + PoolText.table(status, style) + operations(status)
                 + width.fit(operationsInProgress(members) + "\n" + header.details(status)
                         + epochs.map(known -> HistoryText.lastEpochs(known, style))
                                 .orElse(""));

@@ -126,6 +126,18 @@ class PoolControllerTest {
         assertThat(operations).containsExactly("pause", "point n2", "resume", "end former");
     }
 
+    @Test
+    void the_pool_is_not_checked_during_a_pause_or_while_no_agent_names_a_primary()
+            throws IOException, InterruptedException {
+        receive(primary("n1", 1).setPauseForSwitchover(4));
+        assertThat(latest.confirmed().flatMap(steering::target)).isEmpty();
+        receive(primary("n2", 2));
+        now += Duration.ofSeconds(5).toNanos();
+        assertThat(latest.confirmed()).isEmpty();
+        receive(primary("n2", 2).setFirstHand(false));
+        assertThat(latest.confirmed().flatMap(steering::target)).isPresent();
+    }
+
     private static WritableNode.Builder primary(String node, long epoch) {
         return WritableNode.newBuilder()
                 .setNode(node)

@@ -224,6 +224,43 @@ class PgBouncerIT {
         }
     }
 
+    @Test
+    @Tag("slow")
+    void every_agent_reports_a_failed_pool_which_neither_causes_nor_blocks_a_change_of_the_primary(Incident incident)
+            throws IOException {
+        LocalCluster cluster = incident.cluster();
+        try (FollowedPool pool = new FollowedPool(cluster)) {
+            ExternalProgram follower = pool.startFollower();
+            ExternalProgram pgBouncer = pool.startPgBouncer(follower);
+            awaitPoolState(cluster, "ok");
+            assertThat(ask(cluster, "status").stdout()).containsPattern("@\\S+ +ok +\\S+ \\(operator\\)");
+
+            pgBouncer.close();
+            awaitPoolState(cluster, "down");
+            assertThat(ask(cluster, "check").stdout()).containsPattern("CRITICAL.*PgBouncer does not respond");
+            assertThat(cluster.status().epoch()).isEqualTo(incident.before().epoch());
+            awaitCoordinator(cluster);
+            ProgramRun switchover = ask(cluster, "switchover", "--yes");
+            assertThat(switchover.exitCode()).as(switchover.output()).isZero();
+
+            pool.startPgBouncer(follower);
+            awaitPoolState(cluster, "ok");
+            assertThat(ask(cluster, "check", "pools").exitCode()).isZero();
+        }
+    }
+
+    private static void awaitPoolState(LocalCluster cluster, String state) {
+        for (String node : cluster.names()) {
+            cluster.awaitThat(
+                    node + " reports that the pool is " + state,
+                    FollowedPool.SOON,
+                    () -> InProcessClusterctl.run(
+                                    cluster.directory, "127.0.0.1:" + cluster.apiPort(node), "status", "--output=json")
+                            .stdout()
+                            .contains("\"state\": \"" + state + "\""));
+        }
+    }
+
     private interface Fault {
         void inject(FollowedPool pool, ExternalProgram follower) throws IOException;
     }

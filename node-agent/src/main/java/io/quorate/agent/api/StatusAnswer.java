@@ -3,6 +3,7 @@ package io.quorate.agent.api;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.decision.operator.AnswerSource;
 import io.quorate.agent.decision.operator.ClusterOperations;
+import io.quorate.agent.decision.operator.ClusterPools;
 import io.quorate.agent.decision.operator.Finding;
 import io.quorate.agent.decision.operator.Loss;
 import io.quorate.agent.decision.operator.NextPrimary;
@@ -14,6 +15,7 @@ import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.SlotReport;
 import io.quorate.agent.peer.NodeStatusCodec;
+import io.quorate.agent.peer.PoolListCodec;
 import io.quorate.agent.peer.SlotReportCodec;
 import io.quorate.common.status.OperationMessages;
 import io.quorate.common.status.ProblemList;
@@ -101,6 +103,7 @@ public final class StatusAnswer {
         }
         status.setOperations(OperationMessages.toProto(ClusterOperations.of(view)));
         SlotProtection.evaluate(view).forEach(each -> status.addSlots(slot(each)));
+        ClusterPools.of(view).map(PoolListCodec::encode).ifPresent(status::setPools);
         state.standby().ifPresent(standby -> status.setStandby(SourceCodec.toProto(standby)));
         state.release().ifPresent(release -> status.setRelease(ReleaseCodec.toProto(release)));
         state.members().values().forEach(member -> status.addMembers(member(view, member)));
@@ -216,8 +219,9 @@ public final class StatusAnswer {
                 .setLeftAsynchronous(SiteProblems.isLeftAsynchronous(view, member))
                 .setInMaintenance(isInMaintenance(view, member.id()));
         view.seen(member.id())
-                .ifPresent(seen ->
-                        message.setStatus(NodeStatusCodec.encode(seen.status())).setAgeMs(age(seen)));
+                .ifPresent(seen -> message.setStatus(NodeStatusCodec.encode(seen.status()).toBuilder()
+                                .clearPools())
+                        .setAgeMs(age(seen)));
         view.lagOf(member.id()).ifPresent(message::setLagBytes);
         return message.build();
     }

@@ -101,7 +101,7 @@ public final class ClientRouting implements StatusSink, AutoCloseable {
 
     @Override
     public void publish(NodeStatus status, boolean atOnce) {
-        agents.publish(status, atOnce);
+        agents.publish(status.withPools(pools.connected()), atOnce);
         pools.update(status);
         hook.ifPresent(program -> program.update(status, log.applied().state().lastEpoch()));
         if (last.filter(before -> isSameForClients(before, status)).isEmpty()) {

@@ -158,6 +158,10 @@ public record NodeStatus(
         return with(sequence, timeline, httpUrl, acceptsTls, archived, formats, remarks.withOperations(running));
     }
 
+    public NodeStatus withPools(ConnectedPools pools) {
+        return with(sequence, timeline, httpUrl, acceptsTls, archived, formats, remarks.withPools(pools));
+    }
+
     /** Returns a copy with one more note. */
     public NodeStatus withNote(Remark note) {
         return with(sequence, timeline, httpUrl, acceptsTls, archived, formats, remarks.andNote(note));

@@ -18,6 +18,7 @@ import java.util.stream.Stream;
  *     problems
  * @param operations the agent's running operations; empty for an agent of an earlier version
  * @param slots the replication slots or their copies; empty for an agent of an earlier version
+ * @param pools the pool controllers that are connected to the agent; empty for an agent of an earlier version
  */
 public record Remarks(
         Optional<Remark> cause,
@@ -27,12 +28,26 @@ public record Remarks(
         BackupReport backups,
         Optional<HealthReport> health,
         Optional<List<RunningOperation>> operations,
-        Optional<SlotReport> slots) {
+        Optional<SlotReport> slots,
+        Optional<ConnectedPools> pools) {
     public static final Remarks NONE = of(List.of());
 
     public Remarks {
         problems = List.copyOf(problems);
         notes = List.copyOf(notes);
+    }
+
+    /** Creates remarks without a list of pools. */
+    public Remarks(
+            Optional<Remark> cause,
+            List<Remark> problems,
+            List<Remark> notes,
+            boolean isRestartPending,
+            BackupReport backups,
+            Optional<HealthReport> health,
+            Optional<List<RunningOperation>> operations,
+            Optional<SlotReport> slots) {
+        this(cause, problems, notes, isRestartPending, backups, health, operations, slots, Optional.empty());
     }
 
     /** Creates remarks without a health report. */
@@ -42,7 +57,16 @@ public record Remarks(
             List<Remark> notes,
             boolean isRestartPending,
             BackupReport backups) {
-        this(cause, problems, notes, isRestartPending, backups, Optional.empty(), Optional.empty(), Optional.empty());
+        this(
+                cause,
+                problems,
+                notes,
+                isRestartPending,
+                backups,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** Creates remarks without a backup report. */
@@ -64,7 +88,8 @@ public record Remarks(
                 backups,
                 health,
                 operations,
-                slots);
+                slots,
+                pools);
     }
 
     /** Returns a copy with one more note. */
@@ -77,7 +102,8 @@ public record Remarks(
                 backups,
                 health,
                 operations,
-                slots);
+                slots,
+                pools);
     }
 
     /** Lists the issues as the first problems, where earlier agents and clients show them. An issue replaces the problem that it quotes. */
@@ -87,15 +113,21 @@ public record Remarks(
                         .noneMatch(issue -> issue.equals(issue.condition().issue(problem.text()))));
         List<Remark> all = Stream.concat(report.issues().stream().map(HealthIssue::remark), others)
                 .toList();
-        return new Remarks(cause, all, notes, isRestartPending, backups, Optional.of(report), operations, slots);
+        return new Remarks(cause, all, notes, isRestartPending, backups, Optional.of(report), operations, slots, pools);
     }
 
     Remarks withOperations(List<RunningOperation> running) {
-        return new Remarks(cause, problems, notes, isRestartPending, backups, health, Optional.of(running), slots);
+        return new Remarks(
+                cause, problems, notes, isRestartPending, backups, health, Optional.of(running), slots, pools);
     }
 
     public Remarks withSlots(Optional<SlotReport> report) {
-        return new Remarks(cause, problems, notes, isRestartPending, backups, health, operations, report);
+        return new Remarks(cause, problems, notes, isRestartPending, backups, health, operations, report, pools);
+    }
+
+    public Remarks withPools(ConnectedPools connected) {
+        return new Remarks(
+                cause, problems, notes, isRestartPending, backups, health, operations, slots, Optional.of(connected));
     }
 
     /** Returns whether the node knows of checksum failures or missing relation data. */

@@ -132,6 +132,7 @@ public final class NodeStatusCodec {
         remarks.health().map(HealthReportCodec::encode).ifPresent(message::setHealth);
         remarks.operations().map(OperationMessages::toProto).ifPresent(message::setOperations);
         remarks.slots().map(SlotReportCodec::encode).ifPresent(message::setSlots);
+        remarks.pools().map(PoolListCodec::encode).ifPresent(message::setPools);
         if (!remarks.backups().equals(BackupReport.NONE)) {
             message.setBackups(BackupReportCodec.encode(remarks.backups()));
         }
@@ -249,7 +250,8 @@ public final class NodeStatusCodec {
                 Optional.of(message.getOperations())
                         .filter(list -> message.hasOperations())
                         .map(OperationMessages::fromProto),
-                message.hasSlots() ? Optional.of(SlotReportCodec.decode(message.getSlots())) : Optional.empty());
+                message.hasSlots() ? Optional.of(SlotReportCodec.decode(message.getSlots())) : Optional.empty(),
+                message.hasPools() ? Optional.of(PoolListCodec.decode(message.getPools())) : Optional.empty());
     }
 
     private static Optional<Remark> remark(io.quorate.proto.v1.NodeStatus message, String value) {

@@ -40,7 +40,7 @@ public record Caller(String cluster, Role role, String name) {
          */
         INVITED;
 
-        String word() {
+        public String word() {
             return name().toLowerCase(Locale.ROOT);
         }
     }

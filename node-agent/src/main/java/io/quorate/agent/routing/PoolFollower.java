@@ -2,6 +2,9 @@ package io.quorate.agent.routing;
 
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.quorate.agent.observation.ConnectedPools;
+import io.quorate.agent.pki.Caller;
+import io.quorate.common.status.PoolState;
 import io.quorate.proto.v1.PoolReport;
 import io.quorate.proto.v1.PrimaryNews;
 import java.time.Duration;
@@ -21,11 +24,14 @@ final class PoolFollower {
     private static final int MAX_TEXT_LENGTH = 200;
 
     private final ServerCallStreamObserver<PrimaryNews> call;
+    private final Optional<Caller> caller;
+    private Optional<ConnectedPools.Entry> entry = Optional.empty();
     private PoolReport report = PoolReport.getDefaultInstance();
     private long receivedAt;
     private long sentSequence;
 
-    PoolFollower(ServerCallStreamObserver<PrimaryNews> call, long now) {
+    PoolFollower(ServerCallStreamObserver<PrimaryNews> call, Optional<Caller> caller, long now) {
+        this.caller = caller;
         this.call = call;
         this.receivedAt = now;
     }
@@ -38,7 +44,19 @@ final class PoolFollower {
                 .setAnswersSwitchover(latest.getAnswersSwitchover())
                 .setTrouble(printable(latest.getTrouble()))
                 .build();
+        entry = Optional.of(new ConnectedPools.Entry(
+                name(),
+                latest.getInstance(),
+                PoolState.fromProto(latest.getCondition()),
+                latest.getEpoch(),
+                caller.map(Caller::name).orElse(""),
+                caller.map(known -> known.role().word()).orElse("")));
         receivedAt = now;
+    }
+
+    /** Returns the follower's entry in the status, or empty before its first report. */
+    Optional<ConnectedPools.Entry> entry() {
+        return entry;
     }
 
     Duration silence(long now) {
@@ -79,8 +97,8 @@ final class PoolFollower {
                 : Optional.of("its transactions did not finish within " + drain().toMillis() + " ms");
     }
 
-    /** Truncates the text and removes control characters, because it is written to logs. */
+    /** Truncates the text and removes control characters and line breaks, because it is written to logs and terminals. */
     private static String printable(String text) {
-        return text.substring(0, Math.min(text.length(), MAX_TEXT_LENGTH)).replaceAll("\\p{Cntrl}", " ");
+        return text.substring(0, Math.min(text.length(), MAX_TEXT_LENGTH)).replaceAll("[\\p{C}\\p{Z}]", " ");
     }
 }

@@ -2,6 +2,7 @@ package io.quorate.agent.routing;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.quorate.agent.transport.CallerGate;
 import io.quorate.proto.v1.PoolReport;
 import io.quorate.proto.v1.PoolServiceGrpc;
 import io.quorate.proto.v1.PrimaryNews;
@@ -19,7 +20,7 @@ public final class PoolService extends PoolServiceGrpc.PoolServiceImplBase {
         var call = (ServerCallStreamObserver<PrimaryNews>) reply;
         // Without a cancel handler, sending an update to a follower that has disconnected would throw an exception.
         call.setOnCancelHandler(() -> {});
-        PoolFollower follower = pools.join(call);
+        PoolFollower follower = pools.join(call, CallerGate.caller());
         return new StreamObserver<>() {
             @Override
             public void onNext(PoolReport report) {

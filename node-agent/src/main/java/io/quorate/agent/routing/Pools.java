@@ -4,8 +4,10 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.agent.events.Journal;
 import io.quorate.agent.events.Note;
+import io.quorate.agent.observation.ConnectedPools;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.pki.Caller;
 import io.quorate.common.EventCode;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
@@ -19,6 +21,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,6 +33,9 @@ public final class Pools {
     private static final Logger LOG = LoggerFactory.getLogger(Pools.class);
 
     private static final int MAX_FOLLOWERS = 1000;
+    /** Limits the pools that a switchover names in its progress message, which is part of the node status. */
+    private static final int MAX_NAMED = 10;
+
     private static final Duration RESEND_INTERVAL = Duration.ofSeconds(1);
     /** How long a follower may be silent. It responds to every update, so silence suggests that its host has failed. */
     private static final Duration MAX_SILENCE = Duration.ofSeconds(5);
@@ -115,7 +121,16 @@ public final class Pools {
         pauseFor = switchover;
         broadcast();
         List<String> names = names();
-        return names.isEmpty() ? "" : (names.size() == 1 ? "pool of " : "pools of ") + String.join(", ", names);
+        return names.isEmpty()
+                ? ""
+                : (names.size() == 1 ? "pool of " : "pools of ")
+                        + names.stream().limit(MAX_NAMED).collect(Collectors.joining(", "))
+                        + (names.size() > MAX_NAMED ? ", and others" : "");
+    }
+
+    /** Returns the connected followers, for this node's status. */
+    public synchronized ConnectedPools connected() {
+        return ConnectedPools.of(followers.stream().flatMap(follower -> follower.entry().stream()), 0);
     }
 
     /** Returns the names of the connected followers, for messages. */
@@ -165,8 +180,8 @@ public final class Pools {
                 .isPresent();
     }
 
-    synchronized PoolFollower join(ServerCallStreamObserver<PrimaryNews> call) {
-        PoolFollower follower = new PoolFollower(call, nanoTime.getAsLong());
+    synchronized PoolFollower join(ServerCallStreamObserver<PrimaryNews> call, Optional<Caller> caller) {
+        PoolFollower follower = new PoolFollower(call, caller, nanoTime.getAsLong());
         if (followers.size() < MAX_FOLLOWERS) {
             followers.add(follower);
         } else {

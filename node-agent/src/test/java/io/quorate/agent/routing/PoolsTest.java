@@ -11,11 +11,13 @@ import io.grpc.stub.StreamObserver;
 import io.quorate.agent.api.ApiServer;
 import io.quorate.agent.decision.operator.TestCluster;
 import io.quorate.agent.events.Note;
+import io.quorate.agent.observation.ConnectedPools;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.agent.rpc.ListenException;
 import io.quorate.agent.transport.AgentTransport;
+import io.quorate.common.status.PoolState;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.proto.v1.PoolReport;
 import io.quorate.proto.v1.PoolServiceGrpc;
@@ -88,6 +90,22 @@ class PoolsTest {
     void close() {
         channel.shutdownNow();
         server.close();
+    }
+
+    @Test
+    void a_report_is_listed_with_a_short_printable_name_until_the_pool_disconnects() {
+        follower.onNext(SELF.toBuilder()
+                .setName("a\u001b\u009b\u202e\u2028" + "b".repeat(100_000))
+                .setConditionValue(99)
+                .setEpoch(7)
+                .build());
+
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(pools.connected().entries())
+                        .containsExactly(
+                                new ConnectedPools.Entry("a    " + "b".repeat(195), 0, PoolState.UNKNOWN, 7, "", "")));
+        follower.onCompleted();
+        await().atMost(TIMEOUT).until(() -> pools.connected().total() == 0);
     }
 
     @Test

@@ -13,7 +13,11 @@ public final class ProblemFinder {
     private ProblemFinder() {}
 
     public static List<Finding> find(ClusterView view, AnswerSource source) {
-        return ClusterStop.explain(view, Stream.concat(ClusterProblems.find(view, source), MemberProblems.find(view)))
+        return ClusterStop.explain(
+                        view,
+                        Stream.concat(
+                                Stream.concat(ClusterProblems.find(view, source), ClusterPools.find(view)),
+                                MemberProblems.find(view)))
                 .map(finding -> LastingStates.withWayOut(view, finding))
                 .sorted(Comparator.comparing(Finding::severity))
                 .toList();

@@ -30,8 +30,14 @@ record PageProblem(Problem problem, String what) {
         return ProblemList.all(model.status()).stream()
                 .filter(problem ->
                         !problem.getNode().isEmpty() || !isInHeadline(ProblemCode.of(problem.getCode()), model))
-                .map(problem -> new PageProblem(problem, redactor.apply(problem.getWhat())))
+                .map(problem -> new PageProblem(problem, publicText(problem, redactor)))
                 .toList();
+    }
+
+    /** Omits the names of pools, which their controllers choose and which identify the applications' hosts. */
+    private static String publicText(Problem problem, UnaryOperator<String> redactor) {
+        ProblemCode code = ProblemCode.of(problem.getCode());
+        return code == ProblemCode.POOL_CANNOT_REACH_PRIMARY ? code.summary() : redactor.apply(problem.getWhat());
     }
 
     /** Returns true for what the headline of a node that has no contact with a majority already reports. */

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.agent.observation.BackupAlarm;
+import io.quorate.agent.observation.ConnectedPools;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.peer.StatusBuilder;
@@ -18,6 +19,7 @@ import io.quorate.common.Operation;
 import io.quorate.common.OperationCode;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
+import io.quorate.common.status.PoolState;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.DecisionLog;
@@ -32,6 +34,19 @@ import org.junit.jupiter.api.Test;
 class RedactorTest {
     private static final String SECRET = "hunter2";
     private static final String FAILURE = "promoting failed: FATAL: invalid value \"" + SECRET + "\"";
+
+    @Test
+    void a_failed_pool_is_shown_without_its_name() {
+        var state = ClusterStates.healthy();
+        var pool = new ConnectedPools.Entry(
+                SECRET, 1, PoolState.DOWN, state.lastEpoch().number(), SECRET, "operator");
+        StatusBuilder primary = StatusBuilder.primary(NODE_A.name())
+                .remarks(Remarks.NONE.withPools(new ConnectedPools(List.of(pool), 0)));
+
+        ObjectNode now = NowDocument.of(PageModels.IDENTITY, PageModels.of(state, List.of(primary)), new EventTimes());
+
+        assertThat(now.toString()).doesNotContain(SECRET).contains(ProblemCode.POOL_CANNOT_REACH_PRIMARY.summary());
+    }
 
     @Test
     void no_code_reveals_the_text_of_a_problem_or_note() {

@@ -1,0 +1,38 @@
+package io.quorate.agent.peer;
+
+import io.quorate.agent.observation.ConnectedPools;
+import io.quorate.common.status.PoolState;
+import io.quorate.proto.v1.PoolEntry;
+import io.quorate.proto.v1.PoolList;
+
+/** Converts the list of pool controllers to and from protobuf. */
+public final class PoolListCodec {
+    private PoolListCodec() {}
+
+    public static PoolList encode(ConnectedPools pools) {
+        PoolList.Builder message = PoolList.newBuilder().setOmitted(pools.omitted());
+        pools.entries()
+                .forEach(pool -> message.addEntries(PoolEntry.newBuilder()
+                        .setName(pool.name())
+                        .setInstance(pool.instance())
+                        .setCondition(pool.state().toProto())
+                        .setEpoch(pool.epoch())
+                        .setCertificate(pool.certificate())
+                        .setRole(pool.role())));
+        return message.build();
+    }
+
+    static ConnectedPools decode(PoolList message) {
+        return new ConnectedPools(
+                message.getEntriesList().stream()
+                        .map(pool -> new ConnectedPools.Entry(
+                                pool.getName(),
+                                pool.getInstance(),
+                                PoolState.fromProto(pool.getCondition()),
+                                pool.getEpoch(),
+                                pool.getCertificate(),
+                                pool.getRole()))
+                        .toList(),
+                message.getOmitted());
+    }
+}
