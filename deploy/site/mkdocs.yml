@@ -82,6 +82,7 @@ nav:
       - repair/incident.md
       - repair/troubleshooting.md
       - repair/overload.md
+      - repair/unreachable-primary.md
       - repair/rebuild-standby.md
       - repair/raft-log.md
       - repair/lost-majority.md

@@ -42,7 +42,7 @@ public enum ProblemCode {
             Hint.toWait("wait: the lease expires unless it is renewed, and then another node is promoted")),
     PROMOTION_PENDING(
             ProblemSeverity.NO_PRIMARY,
-            "the lease holder is not yet primary",
+            "the lease holder is not running as primary",
             Hint.toWait("wait for the promotion; if this persists, see the agent log on NODE", Hint.SHOW_AGENT_LOG)),
     NO_LEASE_HOLDER(
             ProblemSeverity.NO_PRIMARY,
@@ -115,7 +115,9 @@ public enum ProblemCode {
     NO_FAILOVER_CANDIDATE(
             ProblemSeverity.NO_SUCCESSOR,
             "no standby could be promoted",
-            Hint.of("repair a standby or add one; the problems of the nodes show why they cannot be promoted")),
+            Hint.of(
+                    "run 'clusterctl explain loss NODE' to see why; check the standbys and the network from the primary, or add a standby",
+                    "clusterctl explain loss NODE")),
     NO_REMOTE_STANDBY(
             ProblemSeverity.NODE,
             "commits do not reach a standby in another site",
@@ -275,6 +277,19 @@ public enum ProblemCode {
                     "the agent log and the server log give the reason; if the agent cannot repair the standby, run 'clusterctl reinit NODE'",
                     Hint.SHOW_AGENT_LOG,
                     "clusterctl reinit NODE")),
+    WAL_NOT_ARRIVING(
+            ProblemSeverity.NODE,
+            "the standby is connected, but its WAL does not advance",
+            Hint.of(
+                    "check the disk of NODE, and the network from its upstream; if only small packets arrive, compare the MTU of both hosts")),
+    PRIMARY_PORT_UNREACHABLE(
+            ProblemSeverity.WRITES_WAIT,
+            "the other nodes cannot reach the primary's PostgreSQL port",
+            Hint.of("check the firewall and postgres.listen on NODE")),
+    PORT_UNREACHABLE(
+            ProblemSeverity.NODE,
+            "some nodes cannot reach this node's PostgreSQL port",
+            Hint.of("check postgres.listen on NODE, and the firewalls on the way to its PostgreSQL port")),
     WRONG_UPSTREAM(
             ProblemSeverity.NODE,
             "the standby streams from a node that is not the primary",

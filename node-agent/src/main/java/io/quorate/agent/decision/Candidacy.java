@@ -125,15 +125,25 @@ public record Candidacy(
         Comparator<Promise> byPosition = (left, right) -> history.compare(right.position(), left.position());
         Comparator<Promise> byPriority = Comparator.comparingInt(candidate -> priority(state, candidate.node()));
         return Comparator.comparing((Promise candidate) -> priority(state, candidate.node()) == 0)
+                .thenComparing(candidate -> isBlockedAndNotNeeded(vacant, candidate.node()))
                 .thenComparing(byPosition)
                 .thenComparing(candidate -> !stopped.equals(Optional.of(candidate.node())))
-                .thenComparing(candidate -> PortEvidence.isUnreachable(vacant, candidate.node()))
+                .thenComparing(candidate -> PortEvidence.seemsBlocked(vacant, candidate.node()))
                 .thenComparing(candidate -> vacant.isDamaged(candidate.node()))
                 .thenComparingInt(candidate -> -usableSlots(vacant, candidate.node()))
                 .thenComparing(candidate -> hasMuchToReplay(vacant, candidate.node()))
                 .thenComparingInt(candidate -> siteRank(state, candidate.node()))
                 .thenComparing(byPriority.reversed())
                 .thenComparing(Promise::node);
+    }
+
+    /** Returns true if clients could not reach the node, and the synchronous standbys have every acknowledged write. */
+    private static boolean isBlockedAndNotNeeded(ClusterView vacant, NodeId node) {
+        ClusterState state = vacant.state();
+        return PortEvidence.seemsBlocked(vacant, node)
+                && !state.activeSettings().isAsync()
+                && state.sync().filter(record -> !record.isAlone()).isPresent()
+                && !state.isReliedOn(node);
     }
 
     /** Returns 0 for a node in the preferred site, 1 for a node in the site of the last primary, and 2 otherwise. */

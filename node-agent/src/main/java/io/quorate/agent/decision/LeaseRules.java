@@ -55,7 +55,7 @@ final class LeaseRules {
             UnreachablePrimary.RELEASE,
             new NodeRule(
                     "N15",
-                    "PostgreSQL has crashed on the primary and a standby can take over: release the lease, or let it expire",
+                    "PostgreSQL has stopped on the primary and a standby can take over: release the lease, or let it expire",
                     facts -> (facts.standing() == Standing.MINE_SAFE || facts.standing() == Standing.MINE_PASSED)
                             && facts.server() == Server.DOWN
                             && !facts.isOperating()

@@ -160,7 +160,8 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
 
     private String tooFew(SyncReplication recorded, Set<NodeId> promised) {
         return recorded.isAlone()
-                ? "only " + recorded.holder() + " has every acknowledged write, because it has no synchronous standbys"
+                ? "only " + recorded.holder()
+                        + " has every acknowledged write: it commits without a synchronous standby"
                 : "a safe election needs promises from " + recorded.promises() + " of "
                         + Wording.list(recorded.members().keySet()) + ", and " + candidacy.introduction()
                         + Wording.list(promised);

@@ -53,6 +53,14 @@ public final class PortEvidence {
         return failing >= MIN_OBSERVERS && failing > reachingNodes(view, node).size();
     }
 
+    /**
+     * Returns true if some node cannot reach the port, and none can. That is enough to prefer another standby, because
+     * only one other node may be left in an election.
+     */
+    public static boolean seemsBlocked(ClusterView view, NodeId node) {
+        return !failingNodes(view, node).isEmpty() && reachingNodes(view, node).isEmpty();
+    }
+
     /** Returns the nodes that cannot reach the port of the given node. */
     public static List<NodeId> failingNodes(ClusterView view, NodeId node) {
         return reporting(view, report -> report.unreachable().contains(node));

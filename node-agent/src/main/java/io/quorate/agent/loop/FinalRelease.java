@@ -49,6 +49,14 @@ final class FinalRelease {
         return outcome;
     }
 
+    /** Returns the log message for the outcome of a release. */
+    static String describe(ProposalOutcome outcome) {
+        if (outcome instanceof ProposalOutcome.Unknown) {
+            return "could not confirm the release of the lease";
+        }
+        return outcome.isApplied() ? "released the lease" : "could not release the lease";
+    }
+
     private static boolean isRenewedMeanwhile(ProposalOutcome outcome) {
         return outcome instanceof ProposalOutcome.Rejected refused
                 && refused.rejection().code() == Rejection.Code.RENEWED_MEANWHILE;
@@ -82,7 +90,7 @@ final class FinalRelease {
                 .addKeyValue("to", to.map(NodeId::name).orElse("any eligible node"))
                 .addKeyValue("reason", why)
                 .addKeyValue("outcome", outcome)
-                .log("released the lease after the shutdown");
+                .log(describe(outcome) + " after the shutdown");
         return Optional.of(outcome);
     }
 }

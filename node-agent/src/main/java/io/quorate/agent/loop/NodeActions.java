@@ -236,7 +236,7 @@ final class NodeActions {
                     .addKeyValue("node", parts.self())
                     .addKeyValue("epoch", lease.epoch())
                     .addKeyValue("outcome", outcome)
-                    .log("released the lease");
+                    .log(FinalRelease.describe(outcome));
             if (!outcome.isApplied()) {
                 renewals.notReleased(outcome);
             }

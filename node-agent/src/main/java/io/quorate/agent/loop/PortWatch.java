@@ -15,6 +15,7 @@ import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -126,7 +127,7 @@ final class PortWatch implements AutoCloseable {
                 ports.remove(member.id());
             }
         }
-        for (NodeId node : threads.keySet()) {
+        for (NodeId node : List.copyOf(threads.keySet())) {
             if (!others.state().members().containsKey(node)) {
                 ports.remove(node);
                 Objects.requireNonNull(threads.remove(node)).shutdownNow();

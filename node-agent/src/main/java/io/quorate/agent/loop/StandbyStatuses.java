@@ -2,6 +2,7 @@ package io.quorate.agent.loop;
 
 import io.quorate.agent.decision.Cascade;
 import io.quorate.agent.decision.Eligibility;
+import io.quorate.agent.decision.PortEvidence;
 import io.quorate.agent.decision.sync.ObservedStandby;
 import io.quorate.agent.decision.sync.SiteSelection;
 import io.quorate.agent.decision.sync.StandbySelection;
@@ -82,9 +83,11 @@ record StandbyStatuses(NodeId self, ClusterState state, Map<NodeId, SeenStatus> 
     /** Returns true if an election could rely on the node's promise, should the primary fail now. */
     boolean couldPromise(NodeId node) {
         Member member = state.members().get(node);
+        ClusterView view = new ClusterView(state, others, SeenStatus.FRESH);
+        // A synchronous standby with the most WAL must be elected, even if no client can reach it.
         return member != null
-                && Eligibility.obstacles(new ClusterView(state, others, SeenStatus.FRESH), member)
-                        .isEmpty();
+                && Eligibility.obstacles(view, member).isEmpty()
+                && !PortEvidence.seemsBlocked(view, node);
     }
 
     /**

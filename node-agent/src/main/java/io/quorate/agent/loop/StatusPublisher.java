@@ -4,6 +4,7 @@ import io.quorate.agent.loop.eager.SuspicionMonitor;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.NodeView;
+import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
@@ -23,6 +24,7 @@ final class StatusPublisher {
     private final LoopMemory memory;
     private final StatusWriter writer;
     private final KeptWalRecorder keptWal;
+    private final WalArrival walArrival;
     private final Stopwatch sinceUrgent;
     private volatile Optional<NodeStatus> published = Optional.empty();
 
@@ -30,6 +32,7 @@ final class StatusPublisher {
         this.parts = parts;
         this.memory = memory;
         keptWal = new KeptWalRecorder(parts);
+        walArrival = new WalArrival(parts.nanoTime());
         sinceUrgent = new Stopwatch(parts.nanoTime());
         sinceUrgent.restart();
         writer = new StatusWriter(
@@ -41,12 +44,13 @@ final class StatusPublisher {
     }
 
     void publish(NodeView view) {
+        Remarks remarks = memory.remarks(parts.server().remarks());
         NodeStatus written = writer.write(
                 view,
                 parts.clock().remaining(),
                 memory.recentlyFailedEpoch(),
                 memory.failure(),
-                memory.remarks(parts.server().remarks()));
+                walArrival.update(view).map(remarks::and).orElse(remarks));
         // Keep reporting the last timeline while the server is down, because the number of a manually created timeline
         // must not be reused.
         NodeStatus status =

@@ -192,4 +192,21 @@ final class NodeStatusCodecTest {
             assertThat(alarm.remark("detail").id()).isEqualTo(alarm.word());
         }
     }
+
+    @Test
+    void port_probes_round_trip() throws CodecException {
+        var message = NodeStatusCodec.encode(StatusBuilder.primary("node-a").build()).toBuilder();
+        message.getPortsBuilder()
+                .addReachable("node-b")
+                .addUnreachable("node-c")
+                .setAnswersLocally(true)
+                .setStreamsWhileBlocked(true)
+                .setRequest(-3)
+                .setClearedRequest(5)
+                .setGaveWayEpoch(6)
+                .setGaveWayAgeMs(70);
+
+        assertThat(NodeStatusCodec.encode(NodeStatusCodec.decode(message.build())))
+                .isEqualTo(message.build());
+    }
 }

@@ -50,6 +50,8 @@ record Fault(Kind kind, When when, long durationNanos, boolean targetsPrimary, i
         POSTGRES_IS_SLOW,
         /** The guards need longer to kill PostgreSQL. Lasts four times as long as other faults. */
         GUARDS_ARE_SLOW,
+        /** A firewall blocks the PostgreSQL port for 8 s longer than other faults last. */
+        PORT_IS_BLOCKED,
         /** An operator makes a {@link PolicyEdit}. */
         POLICY_CHANGES,
         /** See {@link LateCommands}. */

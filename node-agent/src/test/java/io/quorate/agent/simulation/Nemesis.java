@@ -81,6 +81,15 @@ final class Nemesis {
             }
             case WALL_CLOCK_IS_SET -> host.clock().setWall((fault.number() % 2 == 0 ? 1 : -1) * fault.durationNanos());
             case POSTGRES_IS_SLOW, GUARDS_ARE_SLOW -> overload(fault, host);
+            case PORT_IS_BLOCKED -> {
+                Network.PortFilter filter = world.dice()
+                        .oneOf(List.of(
+                                Network.PortFilter.DROP,
+                                Network.PortFilter.REJECT,
+                                Network.PortFilter.NEW_CONNECTIONS));
+                hosts.forEach(other -> world.network().filterPort(other.id(), host.id(), filter));
+                after(fault.durationNanos() + 8_000 * Dice.MS, world.network()::heal);
+            }
             case PAUSE -> during(fault, this::pause, this::resume);
             case POLICY_CHANGES -> new PolicyOperator(world).request(fault.policyEdit());
             case COMMANDS_ARRIVE_LATE ->

@@ -2,8 +2,10 @@ package io.quorate.agent.simulation;
 
 import io.quorate.consensus.model.Layout;
 import io.quorate.consensus.model.NodeId;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /** Simulates which nodes can reach each other, and with what latency. A cut affects only one direction of a link. */
@@ -11,6 +13,7 @@ final class Network {
     private final Events events;
     private final Dice dice;
     private final Set<Link> cuts = new HashSet<>();
+    private final Map<Link, PortFilter> filters = new HashMap<>();
     private double slowest = 4;
     private Layout sites = Layout.of(List.of());
     private long betweenSites;
@@ -28,7 +31,34 @@ final class Network {
         cuts.add(new Link(from, to));
     }
 
+    /** The ways in which a firewall can affect the connections to a PostgreSQL port. */
+    enum PortFilter {
+        NONE,
+        DROP,
+        REJECT,
+        NEW_CONNECTIONS,
+        LARGE_PACKETS
+    }
+
+    void filterPort(NodeId client, NodeId server, PortFilter filter) {
+        filters.put(new Link(client, server), filter);
+    }
+
+    PortFilter portFilter(NodeId client, NodeId server) {
+        return filters.isEmpty() ? PortFilter.NONE : filters.getOrDefault(new Link(client, server), PortFilter.NONE);
+    }
+
+    boolean reachesPort(NodeId client, NodeId server, boolean isConnected) {
+        return isOpenBothWays(client, server)
+                && switch (portFilter(client, server)) {
+                    case NONE, LARGE_PACKETS -> true;
+                    case NEW_CONNECTIONS -> isConnected;
+                    case DROP, REJECT -> false;
+                };
+    }
+
     void heal() {
+        filters.clear();
         cuts.clear();
         slowest = 4;
     }

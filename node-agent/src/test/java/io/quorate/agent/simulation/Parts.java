@@ -202,7 +202,7 @@ interface Parts {
         default List<Fault.Kind> faults() {
             return Stream.of(Fault.Kind.values())
                     .filter(kind -> !kind.isOverload() && !kind.isPolicy() && !kind.isRestart())
-                    .filter(kind -> kind != Fault.Kind.LOSES_FLUSHED_WAL)
+                    .filter(kind -> kind != Fault.Kind.PORT_IS_BLOCKED && kind != Fault.Kind.LOSES_FLUSHED_WAL)
                     .toList();
         }
 
@@ -312,6 +312,7 @@ interface Parts {
     default List<Fault.Kind> faults() {
         return Stream.of(Fault.Kind.values())
                 .filter(kind -> kind != Fault.Kind.AGENT_IS_RESTARTED
+                        && kind != Fault.Kind.PORT_IS_BLOCKED
                         && kind != Fault.Kind.LOSES_FLUSHED_WAL
                         && !kind.isEager()
                         && !kind.isPolicy()
@@ -335,6 +336,11 @@ interface Parts {
 
     default StatusSink statuses(Host host, StatusSink real) {
         return real;
+    }
+
+    /** Returns false for an agent that does not probe PostgreSQL ports, like that of an earlier version. */
+    default boolean probesPorts(NodeId node) {
+        return false;
     }
 
     default boolean hasSites() {

@@ -1,6 +1,7 @@
 package io.quorate.agent.simulation;
 
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.PortProber;
 import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.agent.postgres.ReceiverPromise;
 import io.quorate.agent.postgres.SuspicionSteps;
@@ -30,11 +31,29 @@ public final class SimDoubtSteps extends ServerWrapper implements SuspicionSteps
     }
 
     @Override
+    public Optional<PortProber> portProber() {
+        return world.parts().probesPorts(server.node) ? Optional.of(this::probe) : Optional.empty();
+    }
+
+    private PortProber.Result probe(Upstream other, Duration limit) {
+        SimPostgres target = world.host(other.node()).postgres();
+        if (!target.isRunning() || world.network().portFilter(server.node, target.node) == Network.PortFilter.REJECT) {
+            threads.pause(STEP);
+            return PortProber.Result.FAILED;
+        }
+        boolean connects = world.network().reachesPort(server.node, target.node, false);
+        if (isResponding(other, limit)) {
+            return PortProber.Result.REPLIED;
+        }
+        return connects ? PortProber.Result.UNKNOWN : PortProber.Result.FAILED;
+    }
+
+    @Override
     public boolean isResponding(Upstream primary, Duration limit) {
         SimPostgres target = world.host(primary.node()).postgres();
         boolean answers = target.isRunning()
                 && target.simProcess().isRunning()
-                && world.network().isOpenBothWays(server.node, target.node);
+                && world.network().reachesPort(server.node, target.node, false);
         threads.pause(answers ? STEP : limit.toNanos());
         return answers;
     }

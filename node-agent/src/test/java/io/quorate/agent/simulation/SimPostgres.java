@@ -205,7 +205,7 @@ final class SimPostgres {
      */
     private void receiveLast(SimPostgres primary) {
         boolean isConnected = stream.filter(primary::knows).isPresent();
-        if (isConnected && simProcess.isRunning() && world.network().isOpenBothWays(primary.node, node)) {
+        if (isConnected && simProcess.isRunning() && world.network().reachesPort(node, primary.node, true)) {
             disk.wal = primary.disk.wal;
             disk.flush();
         }
@@ -370,7 +370,7 @@ final class SimPostgres {
                         || world.layout().placementOf(node).upstream().equals(upstream));
         return (primary.process == ServerProcess.PRIMARY || isCascading)
                 && primary.simProcess.isRunning()
-                && world.network().isOpenBothWays(node, primary.node)
+                && world.network().reachesPort(node, primary.node, stream.isPresent())
                 && disk.wal.isPrefixOf(primary.disk.flushedWal())
                 && !writesHang
                 && (stream.isEmpty() ? primary.accepts(node) : primary.knows(stream.get()));
@@ -383,7 +383,9 @@ final class SimPostgres {
         primary.streams.put(node, connected);
         connected.received();
         int maxLength = disk.wal.length() + (isStreamSlow ? dice.between(0, 1) : dice.between(1, 20));
-        disk.wal = primary.disk.flushedWal().first(maxLength);
+        if (world.network().portFilter(node, primary.node) != Network.PortFilter.LARGE_PACKETS) {
+            disk.wal = primary.disk.flushedWal().first(maxLength);
+        }
         if (world.parts().isReceiptConfirmed()) {
             connected.confirm(disk.wal.length());
         }

@@ -397,7 +397,7 @@ public final class SimServerPort implements PostgresServer {
     private Optional<SimPostgres> source(Upstream from) {
         return world.postgres(serverOf(from))
                 .filter(SimPostgres::takesWrites)
-                .filter(source -> world.network().isOpenBothWays(server.node, source.node));
+                .filter(source -> world.network().reachesPort(server.node, source.node, false));
     }
 
     @Override

@@ -91,7 +91,9 @@ final class WalStream {
      */
     boolean isOverForStandby() {
         boolean isAnswered = world.network().isOpenBothWays(standby, primary.node);
-        boolean isRefused = !primary.postmaster().equals(server) || !primary.knows(this);
+        boolean isRefused = !primary.postmaster().equals(server)
+                || !primary.knows(this)
+                || world.network().portFilter(standby, primary.node) == Network.PortFilter.REJECT;
         return isSilentSince(standbyHeard) || (isAnswered && isRefused);
     }
 

@@ -11,6 +11,7 @@ import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SwitchoverActivity;
 import io.quorate.common.Hint;
 import io.quorate.common.LegacyText;
+import io.quorate.common.OperationCode;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
 import io.quorate.consensus.model.ClusterState;
@@ -153,6 +154,13 @@ final class ClusterProblems {
                                     + " but is not reporting its status")
                     .preferring(PausedLease.ofUnreachableHolder(view)));
         }
+        if (state.primary().isPresent()
+                && view.fresh(holder)
+                        .flatMap(NodeStatus::operation)
+                        .filter(operation -> operation.code() == OperationCode.PROMOTE)
+                        .isEmpty()) {
+            return Stream.of(formerPrimary(view, lease).preferring(PausedLease.ofIdleHolder(view)));
+        }
         return Stream.of(withCause(
                         view,
                         holder,
@@ -160,6 +168,25 @@ final class ClusterProblems {
                         LegacyText.NO_PRIMARY + " yet: " + holder + " holds the lease of epoch " + lease.epoch()
                                 + " but has not become primary")
                 .preferring(PausedLease.ofIdleHolder(view)));
+    }
+
+    /** Describes a lease holder whose server has been fenced or stopped, or has failed, since its promotion. */
+    private static Finding formerPrimary(ClusterView view, Lease lease) {
+        NodeId holder = lease.holder();
+        boolean isFenced =
+                view.fresh(holder).filter(status -> !status.holdsLease()).isPresent();
+        Finding finding = withCause(
+                view,
+                holder,
+                ProblemCode.PROMOTION_PENDING,
+                LegacyText.NO_PRIMARY + ": " + holder + " was the primary of epoch " + lease.epoch()
+                        + (isFenced
+                                ? ", but is fenced because its lease was not renewed"
+                                : ", but its server has stopped or does not respond"));
+        return cause(view, holder).isPresent()
+                ? finding
+                : finding.withAdvice("wait for a restart or a failover; if this persists, see the agent logs on "
+                        + holder + " and on the coordinator");
     }
 
     private static Optional<String> cause(ClusterView view, NodeId node) {
@@ -272,9 +299,11 @@ final class ClusterProblems {
             return Stream.empty();
         }
         return when(
-                ProblemCode.NO_FAILOVER_CANDIDATE,
-                Candidacy.of(view).choice().chosen().isEmpty(),
-                "no standby could take over if " + primary.get() + " failed now");
+                        ProblemCode.NO_FAILOVER_CANDIDATE,
+                        Candidacy.of(view).choice().chosen().isEmpty(),
+                        "no standby could take over if " + primary.get() + " failed now")
+                .map(finding -> finding.withHint(
+                        ProblemCode.NO_FAILOVER_CANDIDATE.hint(primary.get().name())));
     }
 
     private static Stream<Finding> severalSystems(ClusterView view, AnswerSource source) {

@@ -32,6 +32,7 @@ final class MemberProblems {
             MemberProblems::primaryWithoutLease,
             MemberProblems::otherSystem,
             MemberProblems::guardIsDown,
+            PortProblems::find,
             MemberProblems::doesNotStream,
             MemberProblems::lagsTooMuch,
             MemberProblems::replayIsPaused,
@@ -140,7 +141,9 @@ final class MemberProblems {
             return Stream.empty();
         }
         if (status.state() != NodeState.STREAMING) {
-            Finding finding = notStreaming(member.id(), status);
+            Finding finding = notStreaming(member.id(), status)
+                    .preferring(PortProblems.forCutOffStandby(view, member.id())
+                            .filter(hint -> status.state() == NodeState.CATCHING_UP));
             if (status.state() == NodeState.STOPPED
                     && status.remarks().cause().isEmpty()
                     && view.state().isLeasePaused()) {

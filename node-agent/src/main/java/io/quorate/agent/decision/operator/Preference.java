@@ -2,6 +2,7 @@ package io.quorate.agent.decision.operator;
 
 import io.quorate.agent.decision.Candidacy;
 import io.quorate.agent.decision.Obstacle;
+import io.quorate.agent.decision.PortEvidence;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.model.Member;
@@ -18,6 +19,10 @@ record Preference(ClusterView view, Candidacy candidacy) {
         NodeId chosen = best.node();
         if (candidacy.isLastResort(member.id()) && !candidacy.isLastResort(chosen)) {
             return chosen + " would be preferred: " + member.id() + " is elected only if no other node can be";
+        }
+        ClusterView vacant = Candidacy.withoutLease(view);
+        if (PortEvidence.seemsBlocked(vacant, member.id()) && !PortEvidence.seemsBlocked(vacant, chosen)) {
+            return chosen + " would be preferred: the PostgreSQL port of " + member.id() + " is unreachable";
         }
         if (candidacy.state().walHistory().compare(best.position(), own.position()) > 0) {
             return chosen + " would be preferred: it has more WAL than " + member.id()

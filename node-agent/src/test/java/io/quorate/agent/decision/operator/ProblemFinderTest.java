@@ -201,4 +201,16 @@ final class ProblemFinderTest {
     private static StatusBuilder standby() {
         return StatusBuilder.standby("node-b", "node-a");
     }
+
+    @Test
+    void a_fenced_primary_is_not_described_as_waiting_for_its_promotion() {
+        ClusterView view = TestCluster.healthy()
+                .reports(StatusBuilder.unknown("node-a", NodeState.STOPPED))
+                .view();
+
+        Finding first = ProblemFinder.find(view, TestCluster.coordinator()).get(0);
+
+        assertThat(first.what()).contains("node-a was the primary of epoch 7, but is fenced");
+        assertThat(first.remedy()).doesNotContain("promotion");
+    }
 }
