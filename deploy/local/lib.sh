@@ -249,7 +249,7 @@ ensure() {
             createrepo-c) have createrepo_c || missing+=(createrepo-c) packages+=(createrepo-c) ;;
             gnupg) { have gpg && have gpg-agent; } || missing+=(gnupg) packages+=(gnupg) ;;
             rpm) { have rpmbuild && have rpmsign; } || missing+=(rpm) packages+=(rpm) ;;
-            dnf | jq) have "$tool" || missing+=("$tool") packages+=("$tool") ;;
+            dnf | iptables | jq) have "$tool" || missing+=("$tool") packages+=("$tool") ;;
             debootstrap) have debootstrap || missing+=(debootstrap) packages+=(debootstrap) ;;
             # Debian installs PgBouncer outside the PATH of an ordinary user, where clusterctl finds it too.
             pgbouncer) have pgbouncer || have /usr/sbin/pgbouncer || missing+=(pgbouncer) packages+=(pgbouncer) ;;
@@ -272,7 +272,7 @@ ensure() {
     for tool in "${missing[@]}"; do
         case $tool in
             maven | iproute2 | e2fsprogs | xfsprogs | debootstrap | systemd-container | curl | docker-compose | libfaketime | pgbackrest | patchelf | shellcheck | tini | repmgr | vde-*) apt_install "$tool" ;;
-            apt-utils | createrepo-c | dnf | gnupg | jq | rpm) apt_install "$tool" ;;
+            apt-utils | createrepo-c | dnf | gnupg | iptables | jq | rpm) apt_install "$tool" ;;
             *) "install_$tool" ;;
         esac
     done

@@ -31,7 +31,6 @@ final class NetworkedCluster implements AutoCloseable {
     static final int POSTGRES = 5432;
     private static final int RAFT = 7400;
     private static final int API = 7401;
-    private static final int STANDBYS = NAMES.size() - 1;
     private static final Duration COMMAND = Duration.ofSeconds(60);
     private static final Duration PROBE = Duration.ofSeconds(3);
     private static final Duration STOP = Duration.ofSeconds(10);
@@ -123,7 +122,9 @@ final class NetworkedCluster implements AutoCloseable {
             return status();
         }
         return await(
-                "one primary and two streaming standbys", LocalCluster.STARTUP_TIMEOUT, now -> now.isHealthy(STANDBYS));
+                "one primary with all standbys streaming",
+                LocalCluster.STARTUP_TIMEOUT,
+                now -> now.isHealthy(shape.dataNames().size() - 1));
     }
 
     /** Waits until the status satisfies the condition, and returns that status. */

@@ -154,6 +154,11 @@ final class NodeNetwork implements AutoCloseable {
                 "unreachable");
     }
 
+    /** Runs iptables on the node's host. The arguments are separated by spaces. */
+    void iptables(String node, String arguments) {
+        run(on(node, List.of(("iptables -w " + arguments).split(" ", -1)))).checkedOutput();
+    }
+
     /** Returns an address of the subnet that no host has. */
     String spareAddress() {
         return subnet + (OWN_HOST + 1);
