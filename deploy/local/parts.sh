@@ -112,6 +112,7 @@ container_parts() {
     local combined=': |, and |, then ' network='cut off|hears|network|packet|connections' resources='disk|memory|processor|overloaded'
     prepare=prepare_compose container_part "slow tests in containers" ComposeIT,ContainersPageIT,RedIT
     container_part "chaos: operators and overload" DayIT,OverloadIT
+    container_part "chaos: degraded hosts" DegradedHostIT
     container_part "chaos: policy changes" PolicyChangeIT
     container_part "chaos: topologies and combined faults" FullIT "-Dchaos.scenarios=$combined"
     container_part "chaos: networks" FullIT "-Dchaos.scenarios=^(?!.*($combined)).*($network)"

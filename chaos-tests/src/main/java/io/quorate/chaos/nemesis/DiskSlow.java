@@ -5,14 +5,14 @@ import io.quorate.chaos.lab.Host.DiskUse;
 import java.time.Duration;
 import java.util.List;
 
-/** Limits a disk of the primary to a few writes per second, which delays every flush. */
-record DiskSlow(DiskUse use) implements Nemesis {
+/** Limits a disk of a host to a few writes per second, which delays every flush. */
+record DiskSlow(Target target, DiskUse use) implements Nemesis {
     private static final int WRITES_PER_SECOND = 5;
     private static final Duration SLOW = Duration.ofMillis(500);
 
     @Override
     public String name() {
-        return "the primary's " + use + " disk is slow";
+        return target.possessive() + " " + use + " disk is slow";
     }
 
     @Override
@@ -22,7 +22,7 @@ record DiskSlow(DiskUse use) implements Nemesis {
 
     @Override
     public Injection inject(Scene scene) {
-        Host host = scene.primaryHost();
+        Host host = scene.target(target);
         host.limitWrites(use, WRITES_PER_SECOND);
         Duration flushes = host.timeOfFlushes(use);
         return new Injection(

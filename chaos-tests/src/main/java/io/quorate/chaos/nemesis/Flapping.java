@@ -10,14 +10,14 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Repeatedly partitions and reconnects the primary, for up to two seconds each. */
-record Flapping() implements Nemesis {
+/** Repeatedly partitions and reconnects a host, for up to two seconds each. */
+record Flapping(Target target) implements Nemesis {
     private static final int MIN_MILLIS = 200;
     private static final int MAX_MILLIS = 2000;
 
     @Override
     public String name() {
-        return "the primary's network flaps";
+        return target.possessive() + " network flaps";
     }
 
     @Override
@@ -27,7 +27,7 @@ record Flapping() implements Nemesis {
 
     @Override
     public Injection inject(Scene scene) {
-        Host host = scene.primaryHost();
+        Host host = scene.target(target);
         List<String> addresses = scene.peerAddresses(host);
         Flaps flaps = new Flaps(host, addresses, scene.random().split());
         flaps.thread.start();

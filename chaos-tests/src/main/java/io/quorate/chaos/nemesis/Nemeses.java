@@ -21,7 +21,7 @@ public final class Nemeses {
 
     static List<Nemesis> all() {
         List<Nemesis> all = new ArrayList<>();
-        for (Target target : Target.values()) {
+        for (Target target : List.of(Target.PRIMARY, Target.STANDBY, Target.COORDINATOR)) {
             all.add(new HostKilled(target, false));
             all.add(new HostKilled(target, true));
             all.add(new HostFrozen(target));
@@ -55,10 +55,12 @@ public final class Nemeses {
 
     private static void addNetworks(List<Nemesis> all) {
         Arrays.stream(NetworkPartition.Kind.values()).map(NetworkPartition::new).forEach(all::add);
-        Arrays.stream(PortCut.Service.values()).map(PortCut::new).forEach(all::add);
+        Arrays.stream(PortCut.Service.values())
+                .map(service -> new PortCut(Target.PRIMARY, service))
+                .forEach(all::add);
         all.add(new Lossy(false));
         all.add(new Lossy(true));
-        all.add(new Flapping());
+        all.add(new Flapping(Target.PRIMARY));
         all.add(new NetworkSlow());
         all.add(new NamesFail());
     }
@@ -68,7 +70,7 @@ public final class Nemeses {
             all.add(new DiskReadOnly(use));
             all.add(new DiskHangs(use));
             all.add(new DiskFull(use));
-            all.add(new DiskSlow(use));
+            all.add(new DiskSlow(Target.PRIMARY, use));
         }
     }
 
@@ -107,6 +109,23 @@ public final class Nemeses {
         all.add(new Together(new NamesFail(), primaryIsGone, false));
         all.add(new Together(new SettingsChanged(), primaryIsGone, false));
         all.add(new Together(new StandbyReplaced(), new PartKilled(Target.PRIMARY, ProcessGroup.AGENT), false));
+    }
+
+    /** Returns the faults that leave the target's host running, but slow or partly unreachable. */
+    public static List<Nemesis> degrading(Target target) {
+        List<Nemesis> faults = new ArrayList<>();
+        // The coordinator can be a witness, which has no data disk.
+        if (target == Target.PRIMARY || target == Target.STANDBY) {
+            faults.add(new DiskSlow(target, DiskUse.DATA));
+        }
+        faults.add(new Flapping(target));
+        if (target == Target.PRIMARY) {
+            faults.add(new PortCut(target, PortCut.Service.POSTGRESQL));
+        } else {
+            faults.add(new DiskSlow(target, DiskUse.RAFT));
+            faults.add(new PortCut(target, PortCut.Service.RAFT));
+        }
+        return List.copyOf(faults);
     }
 
     /** Returns a fault that performs a DBA action. It is not part of any fault list. */

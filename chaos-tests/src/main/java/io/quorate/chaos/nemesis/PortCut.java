@@ -5,8 +5,8 @@ import io.quorate.chaos.lab.Lab;
 import io.quorate.chaos.lab.PacketFilter;
 import java.util.List;
 
-/** Blocks one service port of the primary's host for all other hosts. The rest of the host stays reachable. */
-record PortCut(Service service) implements Nemesis {
+/** Blocks one service port of a host for all other hosts. The rest of the host stays reachable. */
+record PortCut(Target target, Service service) implements Nemesis {
     /** The service whose port is blocked. */
     enum Service {
         POSTGRESQL("PostgreSQL", Lab.POSTGRES_PORT),
@@ -24,7 +24,7 @@ record PortCut(Service service) implements Nemesis {
 
     @Override
     public String name() {
-        return "the primary's " + service.text + " port is cut off";
+        return target.possessive() + " " + service.text + " port is cut off";
     }
 
     @Override
@@ -34,10 +34,13 @@ record PortCut(Service service) implements Nemesis {
 
     @Override
     public Injection inject(Scene scene) {
-        Host host = scene.primaryHost();
+        Host host = scene.target(target);
         List<String> others =
                 scene.others(host.name()).stream().map(Host::address).toList();
-        new PacketFilter(host).dropPort(service.port, others).apply();
+        PacketFilter filter = new PacketFilter(host);
+        // Any other target can be the Raft leader, which opens its Raft connections itself.
+        boolean isOutgoingToo = service == Service.RAFT && target != Target.PRIMARY;
+        (isOutgoingToo ? filter.dropService(service.port) : filter.dropPort(service.port, others)).apply();
         return NetworkPartition.injection(List.of(host));
     }
 }

@@ -47,6 +47,8 @@ public record Scene(
             case PRIMARY -> primaryHost();
             case STANDBY -> standby();
             case COORDINATOR -> lab.host(coordinator);
+            case WITNESS ->
+                lab.hosts().stream().filter(host -> !host.hasData()).findFirst().orElseThrow();
         };
     }
 

@@ -5,7 +5,8 @@ public enum Target {
     PRIMARY("the primary's"),
     STANDBY("a standby's"),
     /** The host whose agent is the Raft leader. */
-    COORDINATOR("the coordinator's");
+    COORDINATOR("the coordinator's"),
+    WITNESS("the witness's");
 
     private final String possessive;
 

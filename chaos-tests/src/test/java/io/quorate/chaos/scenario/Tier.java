@@ -51,7 +51,7 @@ final class Tier implements AutoCloseable {
 
     /** Runs the plan and writes its report, regardless of the verdict. */
     Run run(Plan plan) {
-        Lab lab = lab(Shape.isEagerRequested() ? plan.shape().eager() : plan.shape());
+        Lab lab = lab(plan);
         ScenarioRun.RunData remains = new ScenarioRun(lab, plan, REPORTS).run();
         Set<String> hosts = lab.hosts().stream().map(Host::name).collect(Collectors.toSet());
         List<CheckResult> verdicts = RunChecks.of(remains, hosts);
@@ -62,7 +62,18 @@ final class Tier implements AutoCloseable {
         return run;
     }
 
-    private Lab lab(Shape shape) {
+    /** Waits until a fault on the coordinator does not also hit the primary, as it can in a new cluster. */
+    void awaitCoordinatorApartFromPrimary(Plan plan) {
+        new StatusWatch(lab(plan))
+                .require(
+                        "a coordinator on another host than the primary",
+                        ScenarioRun.HEALTHY_TIMEOUT,
+                        status -> StatusWatch.isHealthy(status)
+                                && !status.getCoordinator().equals(status.getPrimary()));
+    }
+
+    private Lab lab(Plan plan) {
+        Shape shape = Shape.isEagerRequested() ? plan.shape().eager() : plan.shape();
         Optional<Lab> standing = Optional.ofNullable(lab);
         if (standing.isPresent() && standing.get().shape().equals(shape)) {
             return standing.get();
