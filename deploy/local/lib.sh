@@ -239,6 +239,7 @@ ensure() {
                     missing+=(postgresql) packages+=("postgresql (with 'create_main_cluster = false' in $new_cluster_settings)")
                 ;;
             iproute2) have ip || missing+=(iproute2) packages+=(iproute2) ;;
+            gcc) { have gcc && [[ -e /usr/include/stdio.h ]]; } || missing+=(gcc) packages+=(gcc libc6-dev) ;;
             e2fsprogs) have mkfs.ext4 || missing+=(e2fsprogs) packages+=(e2fsprogs) ;;
             repmgr) have repmgr || missing+=(repmgr) packages+=(repmgr) ;;
             vde-switch) have vde_switch || missing+=(vde-switch) packages+=(vde-switch) ;;
@@ -271,6 +272,7 @@ ensure() {
     fi
     for tool in "${missing[@]}"; do
         case $tool in
+            gcc) apt_install gcc libc6-dev ;;
             maven | iproute2 | e2fsprogs | xfsprogs | debootstrap | systemd-container | curl | docker-compose | libfaketime | pgbackrest | patchelf | shellcheck | tini | repmgr | vde-*) apt_install "$tool" ;;
             apt-utils | createrepo-c | dnf | gnupg | iptables | jq | rpm) apt_install "$tool" ;;
             *) "install_$tool" ;;

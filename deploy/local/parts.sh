@@ -180,7 +180,7 @@ long_parts() {
     test_part "throughput overhead" deploy OverheadIT -Doverhead.output="$project_root/target/overhead.txt"
     # As in bench, tini reaps a killed postmaster, which Patroni would otherwise consider to be running.
     local maven_wrapper=(tini -s --)
-    needs_root=yes prepare='ensure tini' test_part "comparison with Patroni" deploy PatroniComparisonIT -Dbenchmark.rounds=1 \
+    needs_root=yes prepare='ensure gcc iptables tini' test_part "comparison with Patroni" deploy PatroniComparisonIT -Dbenchmark.rounds=1 \
         -Dbenchmark.output="$project_root/target"
 }
 

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -79,8 +80,20 @@ final class NetworkedCluster implements AutoCloseable {
     /** Creates and starts a cluster with the given site for each node. See {@link NodeNetwork#divide} for the times. */
     static NetworkedCluster up(ClusterShape shape, Map<String, String> sites, int roundTrip, int jitter)
             throws IOException {
+        return up(shape, sites, roundTrip, jitter, Optional.empty());
+    }
+
+    /** Creates and starts a cluster that supports {@link NodeNetwork#delayFlushes}. */
+    static NetworkedCluster up(ClusterShape shape, SlowFlushes flushes) throws IOException {
+        return up(shape, Map.of(), 0, 0, Optional.of(flushes));
+    }
+
+    private static NetworkedCluster up(
+            ClusterShape shape, Map<String, String> sites, int roundTrip, int jitter, Optional<SlowFlushes> flushes)
+            throws IOException {
         UnpackedPrograms programs = UnpackedPrograms.ofThisRun();
         NodeNetwork network = NodeNetwork.of(shape.names());
+        flushes.ifPresent(network::preload);
         NetworkedCluster cluster = new NetworkedCluster(programs, network, shape, sites);
         try {
             network.divide(sites, roundTrip, jitter, cluster.home.directory());

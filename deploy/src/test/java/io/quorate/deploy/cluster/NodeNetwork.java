@@ -1,5 +1,6 @@
 package io.quorate.deploy.cluster;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,6 +46,7 @@ final class NodeNetwork implements AutoCloseable {
     private final Map<String, Integer> renumbered = new ConcurrentHashMap<>();
 
     private final Map<String, String> sites = new TreeMap<>();
+    private Optional<SlowFlushes> flushes = Optional.empty();
 
     private NodeNetwork(List<String> nodes, boolean isIpv6) {
         this.isIpv6 = isIpv6;
@@ -110,8 +112,19 @@ final class NodeNetwork implements AutoCloseable {
     /** Wraps a command so that it runs as root on the given node's host. */
     List<String> on(String node, List<String> command) {
         List<String> whole = new ArrayList<>(List.of("ip", "netns", "exec", namespace(node)));
+        flushes.ifPresent(library -> whole.addAll(library.commandPrefix(address(node))));
         whole.addAll(command);
         return whole;
+    }
+
+    /** Preloads the library into all programs that start from now on, which {@link #delayFlushes} requires. */
+    NodeNetwork preload(SlowFlushes library) {
+        flushes = Optional.of(library);
+        return this;
+    }
+
+    void delayFlushes(String node, Duration delay) throws IOException {
+        flushes.orElseThrow().delay(address(node), delay);
     }
 
     /** Partitions a node from all other hosts. The node's own processes can still reach each other. */

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -30,6 +31,8 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
     private static final Duration PGBENCH = Duration.ofSeconds(6);
     private static final Duration BEFORE_FAULT = Duration.ofSeconds(2);
 
+    /** How long a primary stays degraded. */
+    private static final Duration FAULT = Duration.ofSeconds(Integer.getInteger("benchmark.fault.seconds", 90));
     /** The writes must continue for this long before an outage counts as over. */
     private static final Duration SETTLED = Duration.ofSeconds(1);
 
@@ -47,6 +50,11 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
         double take(ComparedCluster cluster) throws IOException, SQLException;
     }
 
+    /** Injects a fault, takes one sample from the load, and ends the fault. */
+    private interface Degradation {
+        double measure(Clients clients, String primary, InsertLoad load) throws IOException;
+    }
+
     void run(String part) throws IOException, SQLException {
         switch (part) {
             case "commands" -> statusCommand();
@@ -57,6 +65,13 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
             case "host" -> hostLost();
             case "first-switchover" -> first("switchover", Event.SWITCHOVER);
             case "first-postmaster" -> first("postmaster killed", Event.POSTGRESQL_KILLED);
+            case "slow-disk" ->
+                degraded("commits left with a slow disk on the primary", "%", Clients::percentWithSlowDisk);
+            case "blocked-port" ->
+                degraded(
+                        "primary's port blocked for up to " + FAULT.toSeconds() + " s",
+                        "ms",
+                        Clients::outageWithBlockedPort);
             default -> throw new IllegalArgumentException("unknown part " + part);
         }
     }
@@ -177,6 +192,20 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
         }
     }
 
+    /** Takes one pair of samples, each through the product's recommended route. */
+    private void degraded(String figure, String unit, Degradation fault) throws IOException, SQLException {
+        pair(figure, unit, 0, cluster -> {
+            try (Routes routes = new Routes()) {
+                return Clients.start(cluster, routes, report)
+                        .during(
+                                fault,
+                                cluster instanceof PatroniCluster
+                                        ? ComparedCluster.HAPROXY
+                                        : ComparedCluster.PGBOUNCER);
+            }
+        });
+    }
+
     /** Compares each route of Quorate with Patroni behind HAProxy. */
     private void compare(String figure, Map<String, Double> ofQuorate, Map<String, Double> ofPatroni)
             throws IOException {
@@ -231,15 +260,7 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
                 cluster.network().heal();
                 cluster.startHost(primary);
             }
-            try (ServerProbe probe = new ServerProbe("jdbc:" + direct(cluster))) {
-                for (InsertLoad load : loads.values()) {
-                    Set<Long> missing = new TreeSet<>(load.acknowledgements().ids());
-                    missing.removeAll(probe.ids(load.table()));
-                    assertThat(missing)
-                            .as("acknowledged rows that %s lost after %s", cluster, event)
-                            .isEmpty();
-                }
-            }
+            assertNothingLost(loads.values(), event.toString());
             if (cluster instanceof ComparedQuorate own) {
                 long admitted = own.admissionNanos();
                 loads.forEach((route, load) -> report.add(
@@ -251,6 +272,77 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
                                 .orElseThrow())));
             }
             return outages;
+        }
+
+        private void assertNothingLost(Collection<InsertLoad> loads, String event) throws SQLException {
+            try (ServerProbe probe = new ServerProbe("jdbc:" + direct(cluster))) {
+                for (InsertLoad load : loads) {
+                    Set<Long> missing = new TreeSet<>(load.acknowledgements().ids());
+                    missing.removeAll(probe.ids(load.table()));
+                    assertThat(missing)
+                            .as("acknowledged rows that %s lost after %s", cluster, event)
+                            .isEmpty();
+                }
+            }
+        }
+
+        double during(Degradation fault, String route) throws IOException, SQLException {
+            String primary = cluster.awaitHealthy();
+            String url = Objects.requireNonNull(urls.get(route));
+            awaitOnlyPrimary(url);
+            InsertLoad load = InsertLoad.start(url, route, BenchmarkIT.BETWEEN_ATTEMPTS, TIMELINE);
+            double sample;
+            try (load) {
+                sample = fault.measure(this, primary, load);
+                int count = load.count();
+                Waiting.until(
+                        "the client writes again", Incident.STREAMS, () -> load.count() > count, cluster::describe);
+            }
+            assertNothingLost(List.of(load), "the primary was degraded");
+            return sample;
+        }
+
+        /** Compares the commits in the last third of the fault with those in an equal time before it, after a warm-up. */
+        double percentWithSlowDisk(String primary, InsertLoad load) throws IOException {
+            Duration third = FAULT.dividedBy(3);
+            sleep(third);
+            int before = commitsIn(third, load);
+            Duration delay = Duration.ofSeconds(1);
+            load.acknowledgements().resetGaps();
+            cluster.network().delayFlushes(primary, delay);
+            try {
+                sleep(FAULT.minus(third));
+                assertThat(load.acknowledgements().longestGap())
+                        .as("the delay has reached PostgreSQL")
+                        .isGreaterThan(delay);
+                return 100.0 * commitsIn(third, load) / before;
+            } finally {
+                cluster.network().delayFlushes(primary, Duration.ZERO);
+            }
+        }
+
+        private static int commitsIn(Duration time, InsertLoad load) {
+            int before = load.count();
+            sleep(time);
+            return load.count() - before;
+        }
+
+        /** Returns the write outage, which equals the length of the fault if the writes do not resume during it. */
+        double outageWithBlockedPort(String primary, InsertLoad load) {
+            String rule = " INPUT -i eth0 -p tcp --dport " + NetworkedCluster.POSTGRES + " -j DROP";
+            sleep(FAULT.dividedBy(3));
+            load.acknowledgements().resetGaps();
+            cluster.network().iptables(primary, "-A" + rule);
+            try {
+                long blocked = System.nanoTime();
+                while (System.nanoTime() - blocked < FAULT.toNanos()
+                        && load.acknowledgements().begunAfter(blocked).isEmpty()) {
+                    sleep(SETTLED);
+                }
+                return (double) load.acknowledgements().longestGap().toMillis();
+            } finally {
+                cluster.network().iptables(primary, "-D" + rule);
+            }
         }
 
         private void inject(Event event, String primary) {

@@ -73,4 +73,25 @@ class PatroniComparisonIT {
             }
         }
     }
+
+    /** Creates new clusters for each round, because Quorate limits how often it moves away from a degraded primary. */
+    @ParameterizedTest
+    @ValueSource(strings = {"slow-disk", "blocked-port"})
+    void degrades_the_primary(String part) throws IOException, SQLException {
+        assumeTrue(BenchmarkIT.listProperty("benchmark.parts", part).contains(part));
+        Path output = Path.of(System.getProperty("benchmark.output"));
+        UnpackedPrograms.ofThisRun().recordClasses();
+        SlowFlushes flushes = new SlowFlushes();
+        for (int round = 0; round < BenchmarkIT.ROUNDS; round++) {
+            try (NetworkedCluster cluster = NetworkedCluster.up(ClusterShape.ofData(3), flushes)) {
+                ComparedQuorate quorate = new ComparedQuorate(cluster);
+                try (PatroniCluster patroni = new PatroniCluster(
+                        ComparedParameters.configured(quorate),
+                        NodeNetwork.of(ComparedCluster.NODES).preload(flushes))) {
+                    ComparedParameters.assertEqual(quorate, patroni);
+                    new PatroniComparison(quorate, patroni, report, output).run(part);
+                }
+            }
+        }
+    }
 }
