@@ -43,6 +43,9 @@ public interface ClusterLog extends AutoCloseable {
      */
     CompletableFuture<Boolean> transferLeadership(NodeId to, Duration deadline);
 
+    /** Gives up Raft leadership without blocking. Unlike a transfer, this needs no round trip to another voter. */
+    void stepDown();
+
     /** Returns true if the member is a Raft voter under its recorded Raft identity, as far as this node knows. */
     boolean isVoter(Member member);
 

@@ -2,8 +2,14 @@ package io.quorate.consensus.ratis;
 
 import io.quorate.consensus.codec.CommandCodec;
 import io.quorate.consensus.command.ClusterCommand;
+import io.quorate.consensus.log.AppliedState;
+import io.quorate.consensus.model.Lease;
+import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.slf4j.Logger;
@@ -19,6 +25,7 @@ final class LeaderDuties {
     private final RaftNode node;
     private final Submissions submissions;
     private final RaftTuning tuning;
+    private final LeaderLag lag = new LeaderLag();
     private int pollsWithoutMajority;
     private long lastApplied = -1;
     private long idleSinceNanos;
@@ -30,10 +37,36 @@ final class LeaderDuties {
         this.tuning = tuning;
     }
 
-    void poll(long nanos, long applied) {
+    void poll(long nanos, AppliedState applied) {
         stepDownWhenPartitioned();
-        stepDownWhenNeverReady(applied);
-        writeWhenIdle(nanos, applied);
+        stepDownWhenNeverReady(applied.index());
+        handOverWhenLagging(nanos, applied.state().lease().map(Lease::holder));
+        writeWhenIdle(nanos, applied.index());
+    }
+
+    /** Transfers leadership if only this node's disk delays the log. The agent's control loop may hang on the same disk. */
+    private void handOverWhenLagging(long nanos, Optional<NodeId> holder) {
+        Map<NodeId, Long> stored = node.applied() < node.lastIndex() ? node.storedByFollowers() : Map.of();
+        int majority = (stored.size() + 1) / 2 + 1;
+        if (stored.size() < majority) {
+            lag.reset();
+            return;
+        }
+        long byMajority = stored.values().stream().sorted().toList().get(stored.size() - majority);
+        if (lag.observe(nanos, node.lastIndex(), byMajority, node.applied())) {
+            NodeId next = stored.entrySet().stream()
+                    .filter(voter -> voter.getValue() >= byMajority)
+                    .map(Map.Entry::getKey)
+                    .min(Comparator.comparing(voter -> holder.equals(Optional.of(voter))))
+                    .orElseThrow();
+            submit(() -> node.isReadyLeader() ? node.transferLeadership(next, DEADLINE) : node.stepDown());
+            LOG.atWarn()
+                    .log("giving up Raft leadership: this node stores entries much more slowly than the other voters");
+        }
+    }
+
+    void stepDown() {
+        submit(node::stepDown);
     }
 
     /**

@@ -32,6 +32,9 @@ import java.util.stream.Stream;
  *     bootstrap
  */
 public record RaftDirectory(Path path, String cluster, String recovery) {
+    /** The empty file with which the agent times a flush. It is unlinked at once, and {@code pg_rewind} ignores its prefix. */
+    public static final String FLUSH_PROBE = "pgsql_tmp.quorate-flush";
+
     /** The subdirectory of {@link #path} to which {@link #retireOthers} moves obsolete Raft logs. */
     public static final String RETIRED = "over-after-recovery";
 
@@ -47,7 +50,7 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
     static final String SNAPSHOTS = "sm";
     static final String METADATA = "raft-meta";
     /** The files that describe a server's run but contain no votes or log entries. */
-    private static final Set<String> NO_LOG = Set.of(LOCK, LostVotes.LAST_RUN);
+    private static final Set<String> NO_LOG = Set.of(LOCK, LostVotes.LAST_RUN, FLUSH_PROBE);
 
     private static final List<String> METADATA_KEYS = List.of("term", "votedFor");
 

@@ -11,8 +11,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
@@ -256,6 +258,28 @@ final class RaftNode implements AutoCloseable {
     boolean hasLedFor(Duration time) {
         RaftProtos.RoleInfoProto role = division.getInfo().getRoleInfoProto();
         return role.hasLeaderInfo() && role.getRoleElapsedTimeMs() > time.toMillis();
+    }
+
+    long lastIndex() {
+        return division.getRaftLog().getNextIndex() - 1;
+    }
+
+    /** Returns the last index that each other voter has stored. The map is empty unless this node leads settled voters. */
+    Map<NodeId, Long> storedByFollowers() {
+        long[] indexes = division.getInfo().getFollowerMatchIndices();
+        var followers = division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList();
+        Map<NodeId, Long> stored = new TreeMap<>();
+        if (indexes != null
+                && indexes.length == followers.size()
+                && division.getRaftConf().getPreviousPeers().isEmpty()) {
+            for (int i = 0; i < indexes.length; i++) {
+                RaftPeerId id = RaftPeerId.valueOf(followers.get(i).getId().getId());
+                if (division.getRaftConf().getPeer(id, RaftPeerRole.FOLLOWER) != null) {
+                    stored.put(RaftNames.node(id), indexes[i]);
+                }
+            }
+        }
+        return stored;
     }
 
     /** Returns all voters except this node, including voters that are being added or removed. */

@@ -111,6 +111,11 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
     }
 
     @Override
+    public void stepDown() {
+        leaderDuties.stepDown();
+    }
+
+    @Override
     public boolean isVoter(Member member) {
         return (member.isVoter() ? node.voters() : node.listeners()).contains(RaftNames.peer(member));
     }
@@ -193,7 +198,7 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
             return;
         }
         long now = System.nanoTime();
-        leaderDuties.poll(now, replica.applied().index());
+        leaderDuties.poll(now, replica.applied());
         voterChanges.poll(now, replica::applied);
         formatSnapshots.poll(now, replica.applied().state());
         stall.observe(now, node.hasLeader(), node.committed(), node.applied()).ifPresent(this::died);

@@ -145,4 +145,9 @@ final class InMemoryPeer implements ClusterLog {
         return id + ": " + leadership + ", applied " + applied.index() + ", " + health
                 + (isIsolated ? ", isolated" : "");
     }
+
+    @Override
+    public void stepDown() {
+        throw new UnsupportedOperationException("this log has no slow links");
+    }
 }

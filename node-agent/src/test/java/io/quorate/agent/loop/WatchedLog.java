@@ -131,4 +131,9 @@ public final class WatchedLog implements ClusterLog {
     private interface Proposal {
         CompletableFuture<ProposalOutcome> send();
     }
+
+    @Override
+    public void stepDown() {
+        throw new UnsupportedOperationException("this log has no slow links");
+    }
 }

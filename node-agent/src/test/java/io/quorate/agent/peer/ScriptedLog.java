@@ -118,4 +118,9 @@ public final class ScriptedLog implements ClusterLog {
     private void notifyListeners() {
         listeners.forEach(listener -> listener.accept(applied));
     }
+
+    @Override
+    public void stepDown() {
+        throw new UnsupportedOperationException("this log has no slow links");
+    }
 }

@@ -179,4 +179,9 @@ public final class AgentLog implements ClusterLog {
             }
         }
     }
+
+    @Override
+    public void stepDown() {
+        member.stepDown();
+    }
 }

@@ -20,6 +20,7 @@ final class RaftMember {
     private AppliedState applied = new AppliedState(0, ClusterState.EMPTY);
     private Leadership leadership = new Leadership(0, Optional.empty(), false);
     private long silence;
+    private long flushNanos;
     private Runnable changed = () -> {};
 
     RaftMember(RaftGroup group, NodeId id, BooleanSupplier isUp) {
@@ -34,6 +35,15 @@ final class RaftMember {
 
     RaftMember other(NodeId node) {
         return group.member(node);
+    }
+
+    void slowDownDisk(int millis) {
+        flushNanos = millis * Dice.MS;
+    }
+
+    /** Returns the time of a flush, or 0 in a run that measures no latencies. */
+    long flushNanos() {
+        return flushNanos;
     }
 
     boolean isUp() {
@@ -52,6 +62,13 @@ final class RaftMember {
     void onChange(Runnable listener) {
         leadership = new Leadership(leadership.term(), Optional.empty(), false);
         changed = listener;
+    }
+
+    void stepDown() {
+        if (group.leader().equals(Optional.of(id))) {
+            group.depose();
+        }
+        updateLeadership(new Leadership(leadership.term(), Optional.empty(), false));
     }
 
     boolean transferTo(NodeId to) {

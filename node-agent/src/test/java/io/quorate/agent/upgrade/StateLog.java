@@ -77,4 +77,9 @@ public final class StateLog implements ClusterLog {
 
     @Override
     public void close() {}
+
+    @Override
+    public void stepDown() {
+        throw new UnsupportedOperationException("this log has no slow links");
+    }
 }
