@@ -65,6 +65,8 @@ class RejoinFaultsIT {
         try (LocalCluster cluster = RaftRepairIT.start(ClusterShape.TWO_AND_A_WITNESS)) {
             String former = cluster.status().primary().orElseThrow();
             String standby = cluster.dataNamesExcept(former).get(0);
+            // The lease must outlast the time for which the agent is suspended.
+            cluster.succeed("clusterctl", "policy", "set", "lease.duration=30s", "--yes");
             String hasHalf = "SELECT flush_lsn - replay_lsn > 8192 FROM pg_stat_replication";
             try (ServerProbe probe = cluster.probe(former)) {
                 stopProcesses(cluster, former, "walwriter");
