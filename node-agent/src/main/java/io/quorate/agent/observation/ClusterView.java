@@ -13,6 +13,7 @@ import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalHistory;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,6 +40,20 @@ public record ClusterView(ClusterState state, Map<NodeId, SeenStatus> statuses, 
         return seen(node)
                 .filter(seen -> seen.status().remarks().reportsDamage())
                 .isPresent();
+    }
+
+    /** Returns a view in which a node behind a flapping link stays reachable. */
+    public ClusterView toleratingGaps() {
+        return new ClusterView(state, statuses, Collections.max(List.of(reachableWithin, SeenStatus.INTERMITTENT)));
+    }
+
+    /** Returns what the node has measured recently. */
+    public Latencies latencies(NodeId node) {
+        return seen(node)
+                .filter(seen -> seen.isFresh(reachableWithin) || seen.isFresh(SeenStatus.INTERMITTENT))
+                .flatMap(seen -> seen.status().remarks().health())
+                .map(HealthReport::latencies)
+                .orElse(Latencies.UNKNOWN);
     }
 
     public Optional<SeenStatus> seen(NodeId node) {

@@ -21,7 +21,17 @@ public record HealthReport(
         List<HealthIssue> issues,
         Optional<Long> xidAge,
         Optional<Long> multixactAge,
-        List<MissingData> missingData) {
+        List<MissingData> missingData,
+        Latencies latencies) {
+    public HealthReport(
+            boolean isServerChecked,
+            List<HealthIssue> issues,
+            Optional<Long> xidAge,
+            Optional<Long> multixactAge,
+            List<MissingData> missingData) {
+        this(isServerChecked, issues, xidAge, multixactAge, missingData, Latencies.UNKNOWN);
+    }
+
     public static final HealthReport UNCHECKED = new HealthReport(false, List.of(), Optional.empty(), Optional.empty());
 
     public HealthReport {
@@ -38,7 +48,11 @@ public record HealthReport(
     }
 
     public HealthReport withMissingData(List<MissingData> found) {
-        return new HealthReport(isServerChecked, issues, xidAge, multixactAge, found);
+        return new HealthReport(isServerChecked, issues, xidAge, multixactAge, found, latencies);
+    }
+
+    public HealthReport withLatencies(Latencies measured) {
+        return new HealthReport(isServerChecked, issues, xidAge, multixactAge, missingData, measured);
     }
 
     public HealthReport and(List<HealthIssue> more) {
@@ -50,7 +64,7 @@ public record HealthReport(
     }
 
     private HealthReport with(Stream<HealthIssue> others) {
-        return new HealthReport(isServerChecked, others.toList(), xidAge, multixactAge, missingData);
+        return new HealthReport(isServerChecked, others.toList(), xidAge, multixactAge, missingData, latencies);
     }
 
     public Optional<HealthIssue> first(Effect effect) {

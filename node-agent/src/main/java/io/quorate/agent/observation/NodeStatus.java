@@ -12,6 +12,7 @@ import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -152,6 +153,14 @@ public record NodeStatus(
     public NodeStatus withHealth(HealthReport report) {
         return with(
                 sequence, timeline, httpUrl, acceptsTls, archived, formats, remarks.withHealth(report.forRole(role)));
+    }
+
+    /** Returns a copy whose health report has the round trips that the sender has just measured. */
+    public NodeStatus withLinks(Map<NodeId, Latency> links) {
+        return remarks.health()
+                .map(report ->
+                        withHealth(report.withLatencies(report.latencies().withLinks(links))))
+                .orElse(this);
     }
 
     public NodeStatus withOperations(List<RunningOperation> running) {

@@ -112,6 +112,7 @@ public record Remarks(
                 .filter(problem -> report.issues().stream()
                         .noneMatch(issue -> issue.equals(issue.condition().issue(problem.text()))));
         List<Remark> all = Stream.concat(report.issues().stream().map(HealthIssue::remark), others)
+                .distinct()
                 .toList();
         return new Remarks(cause, all, notes, isRestartPending, backups, Optional.of(report), operations, slots, pools);
     }

@@ -12,6 +12,9 @@ public record SeenStatus(NodeStatus status, Duration age, Optional<WalRates> wal
     /** A node that has not reported for this long counts as unreachable. */
     public static final Duration FRESH = Duration.ofSeconds(2);
 
+    /** A node behind a flapping link can be silent for this long between its reports. */
+    public static final Duration INTERMITTENT = Duration.ofSeconds(6);
+
     public SeenStatus(NodeStatus status, Duration age) {
         this(status, age, Optional.empty());
     }

@@ -3,6 +3,8 @@ package io.quorate.agent.peer;
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthIssue;
 import io.quorate.agent.observation.HealthReport;
+import io.quorate.agent.observation.Latencies;
+import io.quorate.agent.observation.Latency;
 import io.quorate.agent.observation.MissingData;
 import io.quorate.agent.observation.RelationPath;
 import io.quorate.consensus.model.Lsn;
@@ -10,10 +12,12 @@ import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.HealthEffect;
 import io.quorate.proto.v1.HealthFigures;
 import io.quorate.proto.v1.HealthFinding;
+import io.quorate.proto.v1.LatencyFigures;
 import io.quorate.proto.v1.MissingRelationData;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /** Converts a node's health report to and from protobuf. Stateless. */
 final class HealthReportCodec {
@@ -38,7 +42,21 @@ final class HealthReportCodec {
                         .setPath(missing.path().text())
                         .setOffset(missing.offset())
                         .setUnchangedSinceLsn(missing.unchangedSince().value())));
+        Latencies latencies = report.latencies();
+        latencies.walDisk().ifPresent(disk -> message.setWalDisk(encode(disk)));
+        latencies.raftDisk().ifPresent(disk -> message.setRaftDisk(encode(disk)));
+        latencies.links().forEach((node, link) -> message.putLinks(node.name(), encode(link)));
+        latencies.obstacle().ifPresent(message::setSwitchoverObstacle);
         return message.build();
+    }
+
+    private static LatencyFigures encode(Latency latency) {
+        return LatencyFigures.newBuilder()
+                .setSustainedMs(latency.sustainedMs())
+                .setTypicalMs(latency.typicalMs())
+                .setLatestMs(latency.latestMs())
+                .setLatePercent(latency.latePercent())
+                .build();
     }
 
     private static HealthEffect encode(HealthCondition.Effect effect) {
@@ -71,6 +89,21 @@ final class HealthReportCodec {
                                         path,
                                         missing.getOffset(),
                                         new Lsn(missing.getUnchangedSinceLsn()))))
-                        .toList());
+                        .toList(),
+                latencies(message));
+    }
+
+    private static Latencies latencies(HealthFigures message) {
+        return new Latencies(
+                message.hasWalDisk() ? Optional.of(latency(message.getWalDisk())) : Optional.empty(),
+                message.hasRaftDisk() ? Optional.of(latency(message.getRaftDisk())) : Optional.empty(),
+                message.getLinksMap().entrySet().stream()
+                        .collect(Collectors.toMap(link -> new NodeId(link.getKey()), link -> latency(link.getValue()))),
+                message.hasSwitchoverObstacle() ? Optional.of(message.getSwitchoverObstacle()) : Optional.empty());
+    }
+
+    private static Latency latency(LatencyFigures message) {
+        return new Latency(
+                message.getSustainedMs(), message.getTypicalMs(), message.getLatestMs(), message.getLatePercent());
     }
 }

@@ -147,4 +147,8 @@ public final class PeerChannels implements AutoCloseable {
     }
 
     private record Connection(String address, ManagedChannel channel) {}
+
+    NodeId self() {
+        return self;
+    }
 }

@@ -36,6 +36,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
     private static final Duration MAX_PROPOSAL_TIME = Duration.ofSeconds(30);
 
     private final ClusterLog log;
+    private final StatusBoard board;
     private final OldCopyFilter oldCopies;
     private final PeerChannels channels;
     private final ProbeAnswers probeAnswers;
@@ -44,6 +45,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
     public PeerService(
             ClusterLog log, StatusBoard board, PeerChannels channels, ProbeAnswers probeAnswers, GroupWatch group) {
         this.log = log;
+        this.board = board;
         this.oldCopies = OldCopyFilter.start(log, board);
         this.channels = channels;
         this.probeAnswers = probeAnswers;
@@ -139,6 +141,9 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
         }
         Optional<Member> successor = oldCopies.put(status, request.getRaftIncarnation());
         return ReportReply.newBuilder()
+                .setSilent(board.last(channels.self())
+                        .filter(own -> own.isFresh(ReportReceiver.MAX_SILENCE))
+                        .isEmpty())
                 .setMovedTo(successor.map(Member::apiAddress).orElse(""))
                 .setCoordinator(log.leadership().isSelfReady())
                 .setGroup(group.own())

@@ -6,6 +6,9 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
+import io.quorate.agent.observation.Latency;
+import io.quorate.agent.observation.LatencyMeter;
+import io.quorate.agent.observation.SeenStatus;
 import io.quorate.proto.v1.PeerServiceGrpc;
 import io.quorate.proto.v1.ReportReply;
 import io.quorate.proto.v1.ReportRequest;
@@ -32,7 +35,9 @@ final class ReportSender {
     private final Supplier<Optional<ReportRequest>> newReport;
     private final Consumer<ReportReply> onReply;
     private final Consumer<CallCompletion> onOutcome;
+    private final LatencyMeter roundTrips = LatencyMeter.ofLink();
     private @Nullable ReportStream stream;
+    private String receiver = "";
     private boolean supportsStreams = true;
 
     /** Whether the last report was late. A single call then delivers the next one, because a new stream needs a round trip first. */
@@ -40,6 +45,8 @@ final class ReportSender {
 
     private boolean isAwaitingResponse;
     private boolean isReportDue;
+    private boolean isFailing;
+    private boolean isReceiverSilent;
 
     /**
      * Creates a sender, which connects at the first report.
@@ -57,7 +64,7 @@ final class ReportSender {
         this.channel = channel;
         this.thread = thread;
         this.newReport = newReport;
-        this.onReply = onReply;
+        this.onReply = onReply.andThen(reply -> isReceiverSilent = reply.getSilent());
         this.onOutcome = onOutcome;
     }
 
@@ -79,8 +86,30 @@ final class ReportSender {
         }
     }
 
+    /** Returns the round trips. Those to an agent that has exited or fallen silent say nothing about its link afterwards. */
+    Optional<Latency> roundTrips(Optional<SeenStatus> ofReceiver) {
+        String current =
+                ofReceiver.map(seen -> seen.status().agentIncarnation()).orElse("");
+        if (!current.equals(receiver)) {
+            receiver = current;
+            roundTrips.reset();
+        } else if (isFailing
+                && ofReceiver
+                        .filter(seen -> seen.isFresh(SeenStatus.INTERMITTENT))
+                        .isEmpty()) {
+            roundTrips.reset();
+        }
+        return isReceiverSilent ? Optional.empty() : roundTrips.read(System.nanoTime());
+    }
+
+    private void endRoundTrip(boolean succeeded) {
+        isFailing = !succeeded;
+        roundTrips.end(System.nanoTime(), succeeded);
+    }
+
     private void call(ManagedChannel open, ReportRequest request) {
         isAwaitingResponse = true;
+        roundTrips.begin(System.nanoTime());
         PeerServiceGrpc.newStub(open)
                 .withExecutor(thread)
                 .withDeadlineAfter(RESPONSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
@@ -88,6 +117,7 @@ final class ReportSender {
                     // The agent may be restarting with a newer version.
                     supportsStreams |= !end.isOk();
                     isSlow = end.code() == Status.Code.DEADLINE_EXCEEDED;
+                    endRoundTrip(end.isOk());
                     onOutcome.accept(end);
                     sendIfDue();
                 }));
@@ -129,10 +159,12 @@ final class ReportSender {
 
         private void awaitResponse() {
             isAwaitingResponse = true;
+            roundTrips.begin(System.nanoTime());
             waitingSince = System.nanoTime();
         }
 
         private void onResponse(ReportReply reply) {
+            endRoundTrip(true);
             if (isAccepted) {
                 onReply.accept(reply);
                 onOutcome.accept(CallCompletion.OK);
@@ -147,6 +179,7 @@ final class ReportSender {
 
         private void onEnd(CallCompletion end) {
             stream = null;
+            endRoundTrip(end.isOk() || end.code() == Status.Code.UNIMPLEMENTED);
             isSlow = isCancelled;
             if (end.code() == Status.Code.UNIMPLEMENTED) {
                 supportsStreams = false;

@@ -1,5 +1,6 @@
 package io.quorate.agent.peer;
 
+import io.quorate.agent.observation.Latency;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.os.PeriodicTask;
 import io.quorate.consensus.model.NodeId;
@@ -91,13 +92,20 @@ public final class StatusReporter implements AutoCloseable {
 
     /** Creates a report of the current status, and stores that status on the local board. */
     private Optional<ReportRequest> newReport() {
-        Optional<NodeStatus> current = ownStatus.get().map(status -> status.withSequence(++sequence));
+        Optional<NodeStatus> current =
+                ownStatus.get().map(status -> status.withSequence(++sequence).withLinks(links()));
         current.ifPresent(board::put);
         return current.map(status -> ReportRequest.newBuilder()
                 .setStatus(NodeStatusCodec.encode(status))
                 .setGroup(group.own())
                 .setRaftIncarnation(group.raftIncarnation())
                 .build());
+    }
+
+    private Map<NodeId, Latency> links() {
+        Map<NodeId, Latency> links = new HashMap<>();
+        senders.forEach((node, sender) -> sender.roundTrips(board.last(node)).ifPresent(link -> links.put(node, link)));
+        return links;
     }
 
     private void send(ReportRequest request) {
