@@ -171,6 +171,15 @@ groups:
           summary: "{{ $labels.node }} of {{ $labels.cluster }} needs up to {{ $value | humanizeDuration }} to renew its lease"
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoraterenewalsslow
 
+      - alert: QuorateNodeDegraded
+        expr: max_over_time(quorate_degraded_seconds[1m]) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.node }} of {{ $labels.cluster }} is degraded: {{ $labels.resource }} has delays of {{ $value | humanizeDuration }}"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratenodedegraded
+
       - alert: QuorateCommitsMissing
         expr: max by (cluster) (quorate_problem{code="rewind_refused"}) == 1
         labels:

@@ -83,6 +83,7 @@ nav:
       - repair/troubleshooting.md
       - repair/overload.md
       - repair/unreachable-primary.md
+      - repair/degraded.md
       - repair/rebuild-standby.md
       - repair/raft-log.md
       - repair/lost-majority.md

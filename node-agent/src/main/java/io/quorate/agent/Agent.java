@@ -206,6 +206,7 @@ public final class Agent implements AutoCloseable {
         ReplicatedJournal journal = opened(ReplicatedJournal.start(self, log, router, InstantSource.system()));
         ClusterViews views = new ClusterViews(self, log, board, config.statusInterval(), System::nanoTime);
         RunningOperations operations = new RunningOperations(self, views::now, journal);
+        var monitor = new HealthMonitor(self, config.directories().raft(), health, views::now, router, journal);
         ClientPorts ports = new ClientPorts(config);
         StatusExchange exchange = opened(new StatusExchange(
                 self,
@@ -217,7 +218,7 @@ public final class Agent implements AutoCloseable {
                 local,
                 transportTask::problems,
                 configWatch::notes,
-                this::health,
+                () -> health().withLatencies(monitor.latencies()),
                 operations));
         LeaseClock clock = new LeaseClock(new ProcUptimeClock());
         opened(DeadlineFence.start(clock, new ProcUptimeClock(), () -> fenceAtDeadline(journal, log)));
@@ -266,7 +267,7 @@ public final class Agent implements AutoCloseable {
                 () -> new NodeSnapshots(identity(), exchange, clock, log, views, clients::isLoadBalanced);
         openClientListeners(clients, snapshots, views);
         opened(space).start(loop, () -> isServerStarting(log, exchange));
-        opened(new HealthMonitor(self, health, views::now, router, journal)).start();
+        opened(monitor).start();
         opened(FailoverWarmUp.start(views::now));
         registry = Optional.of(opened(operations));
         begin(loop, exchange);

@@ -25,6 +25,7 @@ public enum EventCode {
     DISK_SWITCHOVER(false, "requested a switchover because the primary is out of disk space"),
     SOURCE_CHANGED(true, "made the standby cluster follow another host or timeline of its source"),
     FAILBACK(true, "requested a switchover back to the preferred site"),
+    DEGRADED_SWITCHOVER(false, "requested a switchover away from a degraded primary"),
     SCHEDULED_STEP_STARTED(true, "started a step of a scheduled operation"),
     SCHEDULED_OPERATION_ENDED(true, "a scheduled operation succeeded, or stopped after a cancellation"),
     SCHEDULED_OPERATION_FAILED(false, "a scheduled operation failed"),

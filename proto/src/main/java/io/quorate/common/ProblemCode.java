@@ -24,6 +24,11 @@ public enum ProblemCode {
                     "start the agents that are down, or repair the network between them; no node can accept writes"
                             + " until then",
                     Hint.SHOW_AGENT_STATUS)),
+    RAFT_LOG_SLOW(
+            ProblemSeverity.NO_SUCCESSOR,
+            "a majority of the voters responds, but the Raft log is slow",
+            Hint.of(
+                    "check the disks of the Raft log and the network between the Raft ports; the primary accepts writes while its lease is renewed")),
     STATUS_UNCONFIRMED(
             ProblemSeverity.NO_PRIMARY,
             "no majority confirmed this status",
@@ -300,6 +305,10 @@ public enum ProblemCode {
             ProblemSeverity.NODE,
             "the standby lags too far for an automatic failover",
             Hint.of("check the disk and the network of this node, and look for long interruptions of replication")),
+    NODE_DEGRADED(
+            ProblemSeverity.NODE,
+            "a disk or the network of the node is much slower than on the other nodes",
+            Hint.of("check that resource on the host of NODE, and what else uses it")),
     REPLAY_PAUSED(
             ProblemSeverity.NODE,
             "WAL replay is paused",

@@ -16,6 +16,18 @@ final class StateChecks {
     private StateChecks() {}
 
     static Judgement role(ClusterStatus status, MemberStatus member) {
+        Judgement state = state(status, member);
+        return status.getProblemsList().stream()
+                .filter(problem ->
+                        problem.getNode().equals(MemberView.of(member).name())
+                                && ProblemCode.of(problem.getCode()) == ProblemCode.NODE_DEGRADED)
+                .findFirst()
+                .map(problem -> Judgement.warning(state.text() + "; " + problem.getWhat())
+                        .atLeast(state.verdict()))
+                .orElse(state);
+    }
+
+    private static Judgement state(ClusterStatus status, MemberStatus member) {
         MemberView view = MemberView.of(member);
         if (view.state().isEmpty()) {
             return Judgement.unknown("the state of the node is unknown");

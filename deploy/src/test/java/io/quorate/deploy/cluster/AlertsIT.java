@@ -89,6 +89,7 @@ class AlertsIT {
             QuorateBackupUnusable  | quorate_alarm_backup_damaged     | 0     | 1        | 1
             QuorateStandbyLags     | quorate_lag_bytes                | 65536 | 17000000 | 5
             QuorateRenewalsSlow    | quorate_renewal_worst_seconds    | 0.2   | 1.5      | 5
+            QuorateNodeDegraded    | quorate_degraded_seconds         | 0     | 1.5      | 2
             QuorateNodeHasProblems | quorate_problems                 | 0     | 2        | 15
             QuorateClientCertificateExpires | quorate_client_certificate_expiry_timestamp_seconds | 2000000 | 1000000 | 0
                     QuoratePaused | quorate_paused                   | 0     | 1        | 60

@@ -2,6 +2,7 @@ package io.quorate.agent.api;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.quorate.agent.decision.Degradation;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.decision.operator.FailoverPreflight;
 import io.quorate.agent.decision.operator.OperationConflicts;
@@ -107,7 +108,14 @@ final class SwitchoverCalls implements AutoCloseable {
         try {
             commands.requireCoordinator();
             String name = requester.get();
-            ClusterView view = views.now();
+            ClusterView now = views.now();
+            // A primary behind a flapping link must be able to hand over.
+            ClusterView view = kind == Switchover.Kind.SWITCHOVER
+                            && now.holder()
+                                    .filter(holder -> Degradation.isLikely(now, holder))
+                                    .isPresent()
+                    ? now.toleratingGaps()
+                    : now;
             Preflight checked = preflight.apply(view);
             if (checked instanceof Preflight.Refused refused && !isDryRun) {
                 commands.recordRejection(rule, refused.reasons(), name);

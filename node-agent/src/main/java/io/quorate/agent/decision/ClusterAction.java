@@ -32,6 +32,14 @@ public sealed interface ClusterAction {
         }
     }
 
+    /** Gives up Raft leadership without choosing the next leader. */
+    record StepDown() implements ClusterAction {
+        @Override
+        public <R> R accept(Handler<R> handler) {
+            return handler.stepDown();
+        }
+    }
+
     /** A visitor with one method for each action. */
     interface Handler<R> {
         R await(Wait action);
@@ -39,5 +47,7 @@ public sealed interface ClusterAction {
         R propose(Propose action);
 
         R transferLeadership(TransferLeadership action);
+
+        R stepDown();
     }
 }

@@ -1,24 +1,15 @@
 package io.quorate.agent.decision;
 
 import io.quorate.agent.decision.ClusterAction.Propose;
-import io.quorate.agent.decision.ClusterAction.TransferLeadership;
 import io.quorate.agent.decision.ClusterAction.Wait;
 import io.quorate.agent.observation.CoordinatorView;
-import io.quorate.agent.observation.NodeStatus;
 import io.quorate.consensus.command.ClusterCommand.EndSwitchover;
 import io.quorate.consensus.command.ClusterCommand.ExpireLease;
-import io.quorate.consensus.model.Layout;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.LeaseArithmetic;
-import io.quorate.consensus.model.Member;
-import io.quorate.consensus.model.MemberKind;
-import io.quorate.consensus.model.NodeId;
-import io.quorate.consensus.model.SyncReplication;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
 
 /**
  * The coordinator's rule table for the cluster. The first rule that returns an action wins. Every proposed command
@@ -28,9 +19,6 @@ import java.util.function.Predicate;
 public final class ClusterRules {
     /** A pending switchover is cancelled when the lease holder has reported no progress for this long. */
     static final Duration SWITCHOVER_STALL_TIMEOUT = Duration.ofSeconds(45);
-
-    private static final Duration SETTLED = Duration.ofSeconds(2);
-    private static final Duration BETWEEN_TRANSFERS = Duration.ofSeconds(10);
 
     private static final List<ClusterRule> RULES = List.of(
             new ClusterRule(
@@ -47,6 +35,14 @@ public final class ClusterRules {
                     "C11",
                     "the cluster is being detached or has been detached: take no action",
                     view -> view.state().release().map(release -> new Wait(release.describe()))),
+            new ClusterRule(
+                    "C20",
+                    "the status reports of a majority to the coordinator are delayed or lost, although those voters are running: give up Raft leadership",
+                    LeadershipRules::leaveWhenPartitioned),
+            new ClusterRule(
+                    "C21",
+                    "the Raft disk or the network of the coordinator is degraded, and healthy voters are a majority: hand Raft leadership to one of them",
+                    LeadershipRules::leaveWhenDegraded),
             new ClusterRule(
                     "C02",
                     "a newly granted lease was not renewed within the maximum Raft election time: expire the lease",
@@ -107,8 +103,8 @@ public final class ClusterRules {
                     SuspicionRules::reportIfDisabled),
             new ClusterRule(
                     "C10",
-                    "the coordinator runs on the node or in the site of a primary that accepts clients, and the others are a majority: hand Raft leadership to another voter",
-                    ClusterRules::moveLeadership),
+                    "the coordinator runs on the node or in the site of a primary that accepts clients, and the healthy other voters are a majority: hand Raft leadership to another voter",
+                    LeadershipRules::leavePrimary),
             new ClusterRule("C99", "no action is needed", view -> Optional.of(new Wait("no action is needed"))));
 
     private ClusterRules() {}
@@ -154,53 +150,5 @@ public final class ClusterRules {
                 .filter(pending -> view.switchoverFor().compareTo(SWITCHOVER_STALL_TIMEOUT) > 0)
                 .map(pending -> new Propose(new EndSwitchover(
                         pending.id(), false, "made no progress for " + SWITCHOVER_STALL_TIMEOUT.toSeconds() + " s")));
-    }
-
-    /**
-     * Moves Raft leadership away from the primary's node and site once it accepts clients. It waits until then because no
-     * command is applied during a transfer, and a new primary needs its renewals and records applied before it can
-     * accept clients.
-     */
-    private static Optional<ClusterAction> moveLeadership(CoordinatorView view) {
-        Optional<NodeId> primary = view.state().established().map(SyncReplication::holder);
-        boolean isSettled = view.leadingFor().compareTo(SETTLED) > 0
-                && view.sinceTransfer().compareTo(BETWEEN_TRANSFERS) > 0
-                && view.state().switchover().isEmpty();
-        boolean rejectsClients = primary.flatMap(view.cluster()::fresh)
-                .flatMap(NodeStatus::admitsClients)
-                .equals(Optional.of(false));
-        if (primary.isEmpty() || !isSettled || rejectsClients) {
-            return Optional.empty();
-        }
-        Layout layout = view.state().layout();
-        // A transfer restarts the wait for a lost primary's lease, so only a primary that reports makes its neighbour
-        // leave.
-        return leave(
-                        view,
-                        node -> view.cluster().primary().isPresent()
-                                && layout.isInSite(node, layout.siteOf(primary.get())))
-                .or(() -> leave(view, primary.get()::equals));
-    }
-
-    /** Transfers Raft leadership if this node is among those that would fail together with the primary. */
-    private static Optional<ClusterAction> leave(CoordinatorView view, Predicate<NodeId> failsWithPrimary) {
-        if (!failsWithPrimary.test(view.self())) {
-            return Optional.empty();
-        }
-        List<Member> others = view.state().members().values().stream()
-                .filter(member -> member.isVoter() && !failsWithPrimary.test(member.id()))
-                .filter(member -> view.cluster().isReachable(member.id()))
-                .toList();
-        // The transfer avoids a Raft election when this node fails. If the other voters could not form a majority, it
-        // would only put the lease at risk.
-        if (2 * others.size() <= view.state().layout().voters().size()) {
-            return Optional.empty();
-        }
-        return others.stream()
-                .min(Comparator.comparing((Member member) -> member.kind() != MemberKind.WITNESS)
-                        // Prefer a streaming standby, because a node that has just returned is still busy catching up.
-                        .thenComparing(member -> !view.cluster().streamsFromPrimary(member.id()))
-                        .thenComparing(Member::id))
-                .map(member -> new TransferLeadership(member.id()));
     }
 }

@@ -1,5 +1,7 @@
 package io.quorate.agent.health;
 
+import io.quorate.agent.decision.PortEvidence;
+import io.quorate.agent.decision.operator.DegradedSwitchover;
 import io.quorate.agent.decision.operator.DiskSwitchover;
 import io.quorate.agent.decision.operator.Failback;
 import io.quorate.agent.events.Journal;
@@ -7,6 +9,7 @@ import io.quorate.agent.events.Note;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthIssue;
+import io.quorate.agent.observation.Latencies;
 import io.quorate.agent.os.PeriodicTask;
 import io.quorate.agent.postgres.monitor.ServerHealth;
 import io.quorate.common.EventCode;
@@ -18,8 +21,10 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.ReasonFields;
 import io.quorate.consensus.model.Switchover;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -29,7 +34,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Polls the {@link ServerHealth}, logs each condition when it begins and ends, and requests a switchover when only the
- * primary is out of disk space or a failback is due. This is the same switchover that an operator can request, with the
+ * primary is out of disk space or degraded, or a failback is due. This is the same switchover that an operator can request, with the
  * same preconditions in the Raft log.
  */
 public final class HealthMonitor implements AutoCloseable {
@@ -44,6 +49,7 @@ public final class HealthMonitor implements AutoCloseable {
 
     private static final Duration BETWEEN_SWITCHOVERS = Duration.ofMinutes(1);
     private static final Duration BETWEEN_FAILBACKS = Duration.ofHours(1);
+    private static final Duration BETWEEN_DECISIONS = Duration.ofSeconds(1);
     private static final Duration PROPOSAL = Duration.ofSeconds(5);
 
     private final NodeId self;
@@ -51,15 +57,35 @@ public final class HealthMonitor implements AutoCloseable {
     private final Proposals proposals;
     private final Journal journal;
     private final PeriodicTask task = PeriodicTask.of("health-monitor", this::tick, HealthMonitor::logFailure);
+
+    /** Runs apart from the health checks, which a slow disk delays. */
+    private final PeriodicTask switchovers =
+            PeriodicTask.of("auto-switchover", this::requestSwitchovers, HealthMonitor::logFailure);
+
     private final Optional<ServerHealth> server;
     private Set<HealthCondition> logged = Set.of();
     private final AutomaticSwitchover fullDisk = new AutomaticSwitchover(
             EventCode.DISK_SWITCHOVER,
             LegacyText.FOR_FULL_DISK,
             "the primary is out of disk space",
-            BETWEEN_SWITCHOVERS);
+            BETWEEN_SWITCHOVERS,
+            ReasonFields.NONE);
     private final AutomaticSwitchover failback = new AutomaticSwitchover(
-            EventCode.FAILBACK, LegacyText.FOR_FAILBACK, "the preferred site is ready again", BETWEEN_FAILBACKS);
+            EventCode.FAILBACK,
+            LegacyText.FOR_FAILBACK,
+            "the preferred site is ready again",
+            BETWEEN_FAILBACKS,
+            ReasonFields.NONE);
+    private final AutomaticSwitchover degraded = new AutomaticSwitchover(
+            EventCode.DEGRADED_SWITCHOVER,
+            " (degraded)",
+            "the primary is degraded",
+            BEFORE_SWITCHOVER,
+            ReasonFields.NONE.with(ReasonFields.Flag.DEGRADED));
+    private final Optional<SwitchoverLimits> limits;
+    private final FlushProbe raftDisk;
+    private final Optional<FlushProbe> walDisk;
+    private volatile Optional<String> obstacle = Optional.empty();
 
     /**
      * Creates the monitor without starting it.
@@ -68,6 +94,7 @@ public final class HealthMonitor implements AutoCloseable {
      */
     public HealthMonitor(
             NodeId self,
+            Path raftDirectory,
             Optional<ServerHealth> server,
             Supplier<ClusterView> views,
             Proposals proposals,
@@ -77,10 +104,22 @@ public final class HealthMonitor implements AutoCloseable {
         this.views = views;
         this.proposals = proposals;
         this.journal = journal;
+        this.limits = server.map(
+                health -> new SwitchoverLimits(self, health.files().data(), health::diskBytes, System.nanoTime()));
+        this.raftDisk = new FlushProbe(raftDirectory, () -> true);
+        this.walDisk = server.map(health -> new FlushProbe(health.files().wal(), health::isRunning));
+    }
+
+    /** Returns the times of this node's flushes. May be called from any thread, and never blocks. */
+    public Latencies latencies() {
+        return new Latencies(walDisk.flatMap(FlushProbe::latency), raftDisk.latency(), Map.of(), obstacle);
     }
 
     public void start() {
+        raftDisk.start();
+        walDisk.ifPresent(FlushProbe::start);
         task.start(Duration.ZERO, this::untilNextTick);
+        switchovers.start(BETWEEN_DECISIONS, BETWEEN_DECISIONS);
     }
 
     private Duration untilNextTick() {
@@ -99,6 +138,20 @@ public final class HealthMonitor implements AutoCloseable {
                 .flatMap(report -> report.missingData().stream())
                 .toList()));
         view.fresh(self).flatMap(status -> status.remarks().health()).ifPresent(report -> logChanges(report.issues()));
+    }
+
+    private void requestSwitchovers() {
+        ClusterView view = views.get();
+        long now = System.nanoTime();
+        limits.ifPresent(own -> own.observe(view, now));
+        Optional<NodeId> healthier = DegradedSwitchover.target(view, self);
+        obstacle = healthier
+                .flatMap(to -> limits)
+                .flatMap(own -> own.obstacle(view.state(), now, System.currentTimeMillis()));
+        degraded.requestIfDue(
+                view.state(),
+                healthier.filter(to -> obstacle.isEmpty()),
+                PortEvidence.isPrimaryUnreachable(view) ? Duration.ZERO : BEFORE_SWITCHOVER);
         fullDisk.requestIfDue(view.state(), DiskSwitchover.target(view, self), BEFORE_SWITCHOVER);
         failback.requestIfDue(
                 view.state(),
@@ -130,10 +183,12 @@ public final class HealthMonitor implements AutoCloseable {
         private final String label;
         private final String reason;
         private final Duration interval;
+        private final ReasonFields fields;
         private long possibleSince = System.nanoTime();
         private long earliest = possibleSince;
 
-        AutomaticSwitchover(EventCode event, String label, String reason, Duration interval) {
+        AutomaticSwitchover(EventCode event, String label, String reason, Duration interval, ReasonFields fields) {
+            this.fields = fields;
             this.event = event;
             this.label = label;
             this.reason = reason;
@@ -157,7 +212,7 @@ public final class HealthMonitor implements AutoCloseable {
                     target.get(),
                     self + label,
                     false,
-                    ReasonFields.NONE.in(state));
+                    fields.in(state));
             ProposalOutcome outcome = proposals.propose(command, PROPOSAL).join();
             earliest = now + (outcome.isApplied() ? interval : BEFORE_SWITCHOVER).toNanos();
             String what = "requested a switchover to " + target.get() + ", because " + reason;
@@ -176,5 +231,8 @@ public final class HealthMonitor implements AutoCloseable {
     public void close() {
         boolean unused = task.execute(() -> server.ifPresent(ServerHealth::close));
         task.stopAfterCurrentRun();
+        switchovers.stopAfterCurrentRun();
+        raftDisk.close();
+        walDisk.ifPresent(FlushProbe::close);
     }
 }

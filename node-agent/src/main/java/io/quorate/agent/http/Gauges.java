@@ -12,7 +12,9 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /** Collects gauges with one value each, and writes them in the Prometheus text format. */
 final class Gauges {
@@ -39,10 +41,15 @@ final class Gauges {
 
     /** Adds a gauge with the value 1 for each set of labels. Without any, the gauge is left out. */
     void addFlags(List<Labels> series, String name, String help) {
+        addAll(series.stream().distinct().collect(Collectors.toMap(labels -> labels, labels -> 1.0)), name, help);
+    }
+
+    /** Adds a gauge with one series for each entry, unless there is none. */
+    void addAll(Map<Labels, Double> series, String name, String help) {
         if (!series.isEmpty()) {
             GaugeSnapshot.Builder gauge = GaugeSnapshot.builder().name(name).help(help);
-            series.forEach(labels -> gauge.dataPoint(
-                    GaugeDataPointSnapshot.builder().value(1).labels(labels).build()));
+            series.forEach((labels, value) -> gauge.dataPoint(
+                    GaugeDataPointSnapshot.builder().value(value).labels(labels).build()));
             all.add(gauge.build());
         }
     }

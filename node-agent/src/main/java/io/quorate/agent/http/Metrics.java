@@ -2,6 +2,7 @@ package io.quorate.agent.http;
 
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.quorate.agent.api.ActiveProblem;
+import io.quorate.agent.decision.Degradation;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.decision.operator.AnswerSource;
 import io.quorate.agent.decision.operator.Loss;
@@ -29,6 +30,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * Writes the response of {@code /metrics}: the metrics of this node, and the same values under the names that Patroni
@@ -180,6 +182,13 @@ final class Metrics {
                         .toList(),
                 "quorate_problem",
                 "1 for each active problem or note of this node, or of the cluster as this node sees it.");
+        gauges.addAll(
+                Degradation.of(view, snapshot.node()).stream()
+                        .collect(Collectors.toMap(
+                                each -> labels.merge(Labels.of("resource", Wording.word(each.resource()))),
+                                each -> each.latency().sustainedMs() / MILLIS)),
+                "quorate_degraded_seconds",
+                "Delay of each resource of this node that is much slower than on the other nodes: wal_disk, raft_disk or network.");
         gauges.addFlags(
                 SlotProtection.evaluate(view).stream()
                         .filter(each -> snapshot.isPrimary() && each.status() != SlotReport.Status.PROTECTED)

@@ -1,6 +1,7 @@
 package io.quorate.agent.loop;
 
 import io.quorate.consensus.command.ClusterCommand;
+import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.ProposalOutcome;
 import io.quorate.consensus.log.Proposals;
@@ -47,7 +48,9 @@ final class BlockingProposals {
             if (outcome instanceof ProposalOutcome.Applied applied) {
                 isAppliedLocally = awaitIndex(applied.index());
             } else if (outcome instanceof ProposalOutcome.Rejected refused) {
-                isAppliedLocally = awaitIndex(refused.index());
+                // On a slow disk, the next renewal would overtake every release that waited for the previous one.
+                isAppliedLocally =
+                        refused.rejection().code() == Rejection.Code.RENEWED_MEANWHILE || awaitIndex(refused.index());
             }
             return isAppliedLocally
                     ? outcome

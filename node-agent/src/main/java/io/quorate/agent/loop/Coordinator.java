@@ -246,7 +246,7 @@ public final class Coordinator {
                         .addKeyValue("node", self)
                         .addKeyValue("to", to)
                         .addKeyValue("done", isDone)
-                        .log("attempted to transfer Raft leadership away from the primary's node"));
+                        .log("attempted to transfer Raft leadership"));
     }
 
     /** Describes an action for the agent log. */
@@ -264,6 +264,11 @@ public final class Coordinator {
         @Override
         public String transferLeadership(ClusterAction.TransferLeadership action) {
             return "transfer leadership to " + action.to();
+        }
+
+        @Override
+        public String stepDown() {
+            return "step down";
         }
     }
 
@@ -291,6 +296,14 @@ public final class Coordinator {
         @Override
         public Runnable transferLeadership(ClusterAction.TransferLeadership action) {
             return () -> transfer(action.to());
+        }
+
+        @Override
+        public Runnable stepDown() {
+            return () -> {
+                sinceTransfer.restart();
+                log.stepDown();
+            };
         }
     }
 }

@@ -17,11 +17,14 @@ import org.slf4j.LoggerFactory;
 /** Releases the lease of one epoch after its server has been shut down. Runs on the operation thread. */
 final class FinalRelease {
     private static final Logger LOG = LoggerFactory.getLogger(FinalRelease.class);
-    private static final int ATTEMPTS = 3;
+    private static final int ATTEMPTS = 8;
 
     private final NodeParts parts;
     private final BlockingProposals proposals;
     private final Epoch epoch;
+
+    /** The number of renewals that a rejection has proved. With a slow disk, this node applies them much later. */
+    private long knownRenewals;
 
     FinalRelease(NodeParts parts, BlockingProposals proposals, Epoch epoch) {
         this.parts = parts;
@@ -73,16 +76,18 @@ final class FinalRelease {
                 .filter(pending ->
                         to.equals(Optional.of(pending.to())) && pending.fields().has(Flag.REQUESTED))
                 .isPresent();
+        long renewals = Math.max(lease.get().renewals(), knownRenewals);
         // From here on, the server must not be started as writable until the outcome is known.
         parts.clock().end(epoch);
         ProposalOutcome outcome = proposals.propose(new ReleaseLease(
                 parts.self(),
                 epoch,
-                lease.get().renewals(),
+                renewals,
                 end,
                 to,
                 why,
                 ReasonFields.NONE.with(Flag.REQUESTED, isRequested).in(state)));
+        knownRenewals = isRenewedMeanwhile(outcome) ? renewals + 1 : renewals;
         LOG.atInfo()
                 .addKeyValue("node", parts.self())
                 .addKeyValue("epoch", epoch)

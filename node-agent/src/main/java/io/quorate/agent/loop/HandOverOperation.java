@@ -1,9 +1,11 @@
 package io.quorate.agent.loop;
 
 import io.quorate.agent.decision.CatchUpTime;
+import io.quorate.agent.decision.Degradation;
 import io.quorate.agent.decision.Eligibility;
 import io.quorate.agent.decision.LossLimit;
 import io.quorate.agent.decision.Obstacle;
+import io.quorate.agent.decision.operator.DegradedSwitchover;
 import io.quorate.agent.decision.operator.SlotProtection;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeRole;
@@ -48,6 +50,7 @@ final class HandOverOperation {
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
     private static final String CANCELLED_MEANWHILE = "the switchover was cancelled in the meantime";
+    private static final int SLOW_DISK_FACTOR = 4;
     private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
 
     private final NodeParts parts;
@@ -146,8 +149,11 @@ final class HandOverOperation {
     private Optional<ActionResult<Outcome>> checkpoint() {
         phase.accept(SwitchoverActivity.CHECKPOINT);
         BooleanSupplier isInTime = watchingLease(limits.checkpoint());
-        ActionResult<Void> checkpoint = parts.server()
-                .checkpoint(limits.checkpoint().time(), () -> isInTime.getAsBoolean() && isStillPending());
+        BooleanSupplier isWanted = () -> isInTime.getAsBoolean() && isStillPending();
+        Duration stall = stallTime(limits.checkpoint());
+        ActionResult<Void> checkpoint = isDiskDegraded()
+                ? parts.server().checkpointAtOnce(stall, isWanted)
+                : parts.server().checkpoint(stall, isWanted);
         if (!(checkpoint instanceof ActionResult.Failed<Void> failed)) {
             return Optional.empty();
         }
@@ -160,6 +166,15 @@ final class HandOverOperation {
         }
         String reason = isInTime.getAsBoolean() ? failed.reason() : "it did not finish within half of --timeout";
         return Optional.of(cancel("the checkpoint" + LegacyText.FAILED + reason, false));
+    }
+
+    /** A series of slow flushes can look like a stall. */
+    private Duration stallTime(StopLimit limit) {
+        return limit.time().multipliedBy(isDiskDegraded() ? SLOW_DISK_FACTOR : 1);
+    }
+
+    private boolean isDiskDegraded() {
+        return DegradedSwitchover.has(cluster(), parts.self(), Degradation.Resource.WAL_DISK);
     }
 
     private void describe(String step) {
@@ -251,7 +266,14 @@ final class HandOverOperation {
     }
 
     private ClusterView cluster() {
-        return new ClusterView(parts.log().applied().state(), statuses.get(), SeenStatus.FRESH);
+        return new ClusterView(parts.log().applied().state(), statuses.get(), maxReportAge());
+    }
+
+    /** The reports of a healthy target arrive with gaps if this node is leaving because of its link. */
+    private Duration maxReportAge() {
+        return Degradation.isLikely(new ClusterView(view.state(), statuses.get(), SeenStatus.FRESH), parts.self())
+                ? SeenStatus.INTERMITTENT
+                : SeenStatus.FRESH;
     }
 
     private Optional<NodeStatus> target() {
@@ -263,7 +285,8 @@ final class HandOverOperation {
         // The shutdown refuses new connections and terminates existing ones. After any later start, the server refuses
         // clients until the agent admits them.
         describe("switchover: stopping PostgreSQL");
-        ActionResult<WalPosition> stop = parts.server().shutDown(limits.stop().time(), watchingLease(limits.stop()));
+        ActionResult<WalPosition> stop =
+                parts.server().shutDown(stallTime(limits.stop()), watchingLease(limits.stop()));
         if (stop instanceof ActionResult.Failed<WalPosition> failed) {
             noticeKill();
             // Clients are already disconnected. The sooner the server is killed, the sooner it can restart for them.
@@ -315,16 +338,18 @@ final class HandOverOperation {
             return Optional.of(switchover.to() + " is not streaming from this node");
         }
         ClusterState state = parts.log().applied().state();
-        ClusterView now = new ClusterView(state, parts.statuses().others(), SeenStatus.FRESH);
+        ClusterView now = new ClusterView(state, parts.statuses().others(), maxReportAge());
         return Optional.ofNullable(state.members().get(switchover.to()))
                 .flatMap(target -> Eligibility.obstacles(now, target).stream().findFirst())
-                .map(Obstacle::message);
+                .map(Obstacle::message)
+                .or(() ->
+                        switchover.fields().has(Flag.DEGRADED) ? parts.server().unloggedObstacle() : Optional.empty());
     }
 
     private boolean isTargetStreaming() {
         SeenStatus target = parts.statuses().others().get(switchover.to());
         return target != null
-                && target.isFresh()
+                && target.isFresh(maxReportAge())
                 && target.status().role() == NodeRole.STANDBY
                 && (target.status().upstream().equals(Optional.of(parts.self()))
                         || cluster().streamsFromPrimary(switchover.to()));

@@ -73,7 +73,10 @@ final class StatusPublisher {
     /** Returns the latest status of every node, including this one. Any thread may call this method. */
     Map<NodeId, SeenStatus> withOthers() {
         Map<NodeId, SeenStatus> statuses = new HashMap<>(parts.statuses().others());
-        published.ifPresent(own -> statuses.put(parts.self(), new SeenStatus(own, Duration.ZERO)));
+        published
+                .map(own ->
+                        parts.statuses().reportedHealth().map(own::withHealth).orElse(own))
+                .ifPresent(own -> statuses.put(parts.self(), new SeenStatus(own, Duration.ZERO)));
         return statuses;
     }
 

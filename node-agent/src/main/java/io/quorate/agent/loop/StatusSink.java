@@ -1,9 +1,11 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.observation.HealthReport;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.consensus.model.NodeId;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -20,6 +22,11 @@ public interface StatusSink {
 
     /** Returns the latest status of each other node, with its age. */
     Map<NodeId, SeenStatus> others();
+
+    /** Returns the health report that was last sent with this node's status. The control loop does not create it. */
+    default Optional<HealthReport> reportedHealth() {
+        return Optional.empty();
+    }
 
     /**
      * Pauses the connection pools, because the server is about to stop for this switchover. Waits up to a few seconds

@@ -8,6 +8,7 @@ import io.quorate.agent.http.HttpRouter;
 import io.quorate.agent.http.ui.Page;
 import io.quorate.agent.http.ui.PageModel;
 import io.quorate.agent.loop.StatusSink;
+import io.quorate.agent.observation.HealthReport;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.routing.PoolService;
@@ -119,6 +120,11 @@ public final class ClientRouting implements StatusSink, AutoCloseable {
     @Override
     public Map<NodeId, SeenStatus> others() {
         return agents.others();
+    }
+
+    @Override
+    public Optional<HealthReport> reportedHealth() {
+        return agents.reportedHealth();
     }
 
     @Override

@@ -147,6 +147,13 @@ public final class StatusExchange implements StatusSink, AutoCloseable {
     }
 
     @Override
+    public Optional<HealthReport> reportedHealth() {
+        return board.last(self)
+                .filter(SeenStatus::isFresh)
+                .flatMap(seen -> seen.status().remarks().health());
+    }
+
+    @Override
     public void close() {
         reporter.close();
     }

@@ -2,6 +2,7 @@ package io.quorate.agent.node;
 
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.loop.StatusSink;
+import io.quorate.agent.observation.HealthReport;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
@@ -11,6 +12,7 @@ import io.quorate.common.Operation;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -26,6 +28,11 @@ public record SystemdStatusSink(StatusSink agents, SystemdNotifier notices, Supp
     @Override
     public Map<NodeId, SeenStatus> others() {
         return agents.others();
+    }
+
+    @Override
+    public Optional<HealthReport> reportedHealth() {
+        return agents.reportedHealth();
     }
 
     @Override

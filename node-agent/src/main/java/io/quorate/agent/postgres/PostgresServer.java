@@ -219,6 +219,16 @@ public interface PostgresServer {
         return ActionResult.done(List.of());
     }
 
+    /** Returns why a switchover could lose unlogged rows, if it could. */
+    default Optional<String> unloggedObstacle() {
+        return Optional.empty();
+    }
+
+    /** Runs the checkpoint before a stop without pacing, which on a degraded disk would only prolong the delay for clients. */
+    default ActionResult<Void> checkpointAtOnce(Duration deadline, BooleanSupplier isWanted) {
+        return checkpoint(deadline, isWanted);
+    }
+
     /**
      * Stops the server like {@link #stopFast}, but returns as soon as the shutdown checkpoint is written. The archiver
      * and unresponsive standbys may keep PostgreSQL running for longer, but nothing can write any more. A later

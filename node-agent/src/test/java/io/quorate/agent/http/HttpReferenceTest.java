@@ -7,8 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.HealthReport;
+import io.quorate.agent.observation.Latencies;
+import io.quorate.agent.observation.Latency;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.observation.SlotReport;
+import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.common.ProblemCode;
 import io.quorate.consensus.manual.ReferencePage;
 import io.quorate.consensus.model.AccessState;
@@ -115,7 +118,8 @@ class HttpReferenceTest {
                 List.of(),
                 true,
                 new BackupReport(true, age, age, age, Optional.of(1L), List.of(), Set.of()),
-                Optional.of(new HealthReport(true, List.of(), Optional.of(1L), Optional.of(1L))),
+                Optional.of(new HealthReport(true, List.of(), Optional.of(1L), Optional.of(1L))
+                        .withLatencies(flushes(1000))),
                 Optional.empty(),
                 Optional.of(new SlotReport(
                         ClusterStates.healthy().lastEpoch(),
@@ -131,11 +135,20 @@ class HttpReferenceTest {
                         .leaseReport(MetricsTest.report())
                         .archived(new WalPosition(new Timeline(2), new Lsn(NodeSnapshotBuilder.END)))
                         .remarks(remarks));
+        StatusBuilder standby = NodeSnapshotBuilder.standbyStatus(ClusterStates.NODE_B);
+        primary.reports(standby.remarks(standby.build()
+                .withHealth(HealthReport.UNCHECKED.withLatencies(flushes(1)))
+                .remarks()));
         Map<String, String> metrics = new TreeMap<>();
         HELP.matcher(Metrics.of(primary.build())
                         + Metrics.of(NodeSnapshotBuilder.standby().build()))
                 .results()
                 .forEach(help -> metrics.put(help.group(1), help.group(2)));
         return metrics;
+    }
+
+    private static Latencies flushes(int millis) {
+        return new Latencies(
+                Optional.of(new Latency(millis, millis, millis, 0)), Optional.empty(), Map.of(), Optional.empty());
     }
 }

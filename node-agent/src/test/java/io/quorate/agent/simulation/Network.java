@@ -14,6 +14,7 @@ final class Network {
     private final Dice dice;
     private final Set<Link> cuts = new HashSet<>();
     private final Map<Link, PortFilter> filters = new HashMap<>();
+    private final Map<NodeId, Long> delays = new HashMap<>();
     private double slowest = 4;
     private Layout sites = Layout.of(List.of());
     private long betweenSites;
@@ -77,6 +78,15 @@ final class Network {
         betweenSites = millis * Dice.MS / 2;
     }
 
+    /** Delays every message from and to the node. */
+    void delay(NodeId node, int millis) {
+        delays.put(node, millis * Dice.MS);
+    }
+
+    long delayOf(NodeId node) {
+        return delays.getOrDefault(node, 0L);
+    }
+
     long messages() {
         return messages;
     }
@@ -108,7 +118,7 @@ final class Network {
         if (!isOpen(from, to)) {
             return before;
         }
-        long delay = from.equals(to) ? 0 : dice.usuallyMillis(0.2, slowest);
+        long delay = from.equals(to) ? 0 : dice.usuallyMillis(0.2, slowest) + delayOf(from) + delayOf(to);
         messages++;
         long at = Math.max(before, events.now() + delay + (sites.areRemote(from, to) ? betweenSites : 0));
         events.after(at - events.now(), () -> {

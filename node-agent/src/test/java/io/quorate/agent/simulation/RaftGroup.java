@@ -127,7 +127,10 @@ final class RaftGroup {
         boolean mayBeReplicated = leads(at, inTerm) && hasMajority(at);
         Entry entry = new Entry(at, inTerm, command, mayBeReplicated, answer);
         pending.add(entry);
-        events.after(dice.usuallyMillis(1, 8), () -> tryCommit(entry));
+        events.after(
+                dice.usuallyMillis(1, 8)
+                        + Math.max(2 * network.delayOf(at), member(at).flushNanos()),
+                () -> tryCommit(entry));
     }
 
     private void tryCommit(Entry entry) {
@@ -229,8 +232,11 @@ final class RaftGroup {
         electionDue = dice.millis(ELECTION_MIN, ELECTION_MAX);
         leaderless = 0;
         leader = Optional.empty();
-        List<NodeId> candidates =
-                members.keySet().stream().filter(this::hasMajority).toList();
+        List<NodeId> candidates = members.keySet().stream()
+                .filter(this::hasMajority)
+                // The votes must arrive within the election timeout.
+                .filter(node -> 2 * network.delayOf(node) < ELECTION_MAX * Dice.MS)
+                .toList();
         if (!candidates.isEmpty()) {
             elect(dice.oneOf(candidates));
         }

@@ -11,6 +11,7 @@ import io.quorate.agent.loop.SteppedLoop;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.observation.FlushedWal;
+import io.quorate.agent.observation.HealthReport;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.ServerRequest;
@@ -50,6 +51,8 @@ public final class SimAgent {
     private final SimWalSteps wal;
     private final Dice dice;
     private final Map<NodeId, ReceivedStatus> receivedStatuses = new HashMap<>();
+    private final SimLatencies latencies;
+    private Optional<HealthReport> health = Optional.empty();
     private Optional<NodeStatus> status = Optional.empty();
 
     /**
@@ -66,6 +69,7 @@ public final class SimAgent {
 
     SimAgent(Host host, World world, int number, Dice dice) {
         this.host = host;
+        this.latencies = new SimLatencies(world, world.raft().member(host.id()));
         this.world = world;
         this.dice = dice;
         this.process = new SimProcess(world.events());
@@ -208,9 +212,11 @@ public final class SimAgent {
         if (host.areReportsLost()) {
             return;
         }
-        status.ifPresent(own -> world.hosts().stream()
-                .filter(other -> other != host && world.layout().exchangeStatus(host.id(), other.id()))
-                .forEach(other -> send(own, other)));
+        health = latencies.measure();
+        status.map(own -> health.map(own::withHealth).orElse(own))
+                .ifPresent(own -> world.hosts().stream()
+                        .filter(other -> other != host && world.layout().exchangeStatus(host.id(), other.id()))
+                        .forEach(other -> send(own, other)));
     }
 
     private void send(NodeStatus own, Host other) {
@@ -232,6 +238,11 @@ public final class SimAgent {
 
     /** Publishes this node's status and returns the statuses received from the other nodes. */
     private final class Sink implements StatusSink {
+        @Override
+        public Optional<HealthReport> reportedHealth() {
+            return health;
+        }
+
         @Override
         public void publish(NodeStatus own, boolean atOnce) {
             status = Optional.of(own);

@@ -50,6 +50,7 @@ final class ClusterProblems {
             ClusterProblems::noStandbyCouldTakeOver,
             (view, source) -> SlotProtection.problems(view),
             (view, source) -> SiteProblems.find(view),
+            (view, source) -> DegradedProblems.find(view),
             ClusterProblems::severalSystems,
             ClusterProblems::policyPending,
             ClusterProblems::evenVoters,
@@ -77,6 +78,12 @@ final class ClusterProblems {
                     "no coordinator: " + source.node() + " cannot reach a majority of the voters");
         }
         boolean isUnconfirmed = source.isCoordinating() && !source.isConfirmed();
+        if (isUnconfirmed && view.state().layout().hasMajority(view::isReachable)) {
+            return Stream.of(Finding.ofCluster(
+                    ProblemCode.RAFT_LOG_SLOW,
+                    "a majority of the voters reports to the coordinator " + source.node()
+                            + ", but the Raft log did not confirm this status in time"));
+        }
         return when(
                 ProblemCode.NO_QUORUM,
                 isUnconfirmed,

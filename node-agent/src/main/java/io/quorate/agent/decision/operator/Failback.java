@@ -1,6 +1,7 @@
 package io.quorate.agent.decision.operator;
 
 import io.quorate.agent.decision.CatchUpTime;
+import io.quorate.agent.decision.Degradation;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
@@ -26,7 +27,7 @@ public final class Failback {
             return Optional.empty();
         }
         return Optional.of(ready.to())
-                .filter(node -> DiskSwitchover.isFit(view, node))
+                .filter(node -> DiskSwitchover.isFit(view, node) && !Degradation.isLikely(view, node))
                 .filter(node -> CatchUpTime.obstacle(view, node)
                         .or(() -> SlotProtection.obstacle(view, node))
                         .isEmpty());

@@ -2,6 +2,7 @@ package io.quorate.agent.decision.operator;
 
 import io.quorate.agent.decision.Candidacy;
 import io.quorate.agent.decision.CatchUpTime;
+import io.quorate.agent.decision.Degradation;
 import io.quorate.agent.decision.LossLimit;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.observation.ClusterView;
@@ -66,7 +67,7 @@ public final class SwitchoverPreflight {
      * Checks whether a switchover to the target is possible.
      *
      * @param target a cluster member, or empty to choose a standby: one without known damage, then one that can catch up in time, then one with
-     *     usable copies of the replication slots, then by site, then by highest priority, then by least WAL to replay, then by name
+     *     usable copies of the replication slots, then one that is not degraded, then by site, then by highest priority, then by least WAL to replay, then by name
      */
     public static Preflight check(ClusterView view, Optional<NodeId> target) {
         List<String> refusals = PRIMARY.refusals(view);
@@ -138,6 +139,7 @@ public final class SwitchoverPreflight {
                 .thenComparing(member -> CatchUpTime.obstacle(view, member.id()).isPresent())
                 .thenComparing(
                         member -> SlotProtection.obstacle(view, member.id()).isPresent())
+                .thenComparing(member -> !Degradation.of(view, member.id()).isEmpty())
                 .thenComparingInt(member -> Candidacy.siteRank(view.state(), member.id()))
                 .thenComparing(Member::priority, Comparator.reverseOrder())
                 .thenComparing(member -> CatchUpTime.of(view, member.id())

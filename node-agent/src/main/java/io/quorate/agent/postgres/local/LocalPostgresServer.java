@@ -27,6 +27,7 @@ import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin;
+import io.quorate.agent.postgres.datadir.UnloggedFiles;
 import io.quorate.agent.postgres.lifecycle.Attempts;
 import io.quorate.agent.postgres.lifecycle.ClientAdmission;
 import io.quorate.agent.postgres.lifecycle.CommitWaits;
@@ -330,11 +331,25 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     }
 
     @Override
+    public ActionResult<Void> checkpointAtOnce(Duration deadline, BooleanSupplier mayContinue) {
+        return checkpointBeforeStop(deadline, mayContinue, false);
+    }
+
+    @Override
+    public Optional<String> unloggedObstacle() {
+        return UnloggedFiles.obstacle(context.files().data());
+    }
+
+    @Override
     public ActionResult<Void> checkpoint(Duration deadline, BooleanSupplier mayContinue) {
+        return checkpointBeforeStop(deadline, mayContinue, true);
+    }
+
+    private ActionResult<Void> checkpointBeforeStop(Duration deadline, BooleanSupplier mayContinue, boolean isPaced) {
         return attemptVoid("checkpoint", deadline, limit -> {
             // Every planned stop begins with this checkpoint.
             new ProgramCheck(context).require();
-            checkpoints.runBeforeStop(limit, mayContinue);
+            checkpoints.runBeforeStop(limit, mayContinue, isPaced);
         });
     }
 

@@ -5,10 +5,13 @@ import io.quorate.agent.observation.HealthIssue;
 import io.quorate.agent.observation.HealthReport;
 import io.quorate.agent.observation.MissingData;
 import io.quorate.agent.os.LockFile;
+import io.quorate.agent.os.ProcessWork;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.health.HealthProbe;
 import io.quorate.agent.postgres.health.KnownDamage;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -35,7 +38,7 @@ public final class ServerHealth implements AutoCloseable {
     private final ServerContext context;
     private final LongSupplier nanoTime;
     private final KnownDamage damage;
-    private Optional<String> serverRun = Optional.empty();
+    private volatile Optional<String> serverRun = Optional.empty();
     private HealthProbe probe;
     private long nextProbe;
     private long nextSpaceCheck;
@@ -114,6 +117,22 @@ public final class ServerHealth implements AutoCloseable {
                         .isPresent())
                 .filter(file -> file.pid().flatMap(ProcessHandle::of).isPresent())
                 .map(file -> file.lines().get(0) + " " + file.lines().get(2));
+    }
+
+    /** Returns how many bytes the server has transferred from and to its disks. May be called from any thread. */
+    public long diskBytes() {
+        return context.processes().all().stream()
+                .mapToLong(ProcessWork::diskBytesOf)
+                .sum();
+    }
+
+    public ServerFiles files() {
+        return context.files();
+    }
+
+    /** Returns true if the server that the agent manages is running. May be called from any thread. */
+    public boolean isRunning() {
+        return serverRun.isPresent() && Files.exists(files().data().resolve("postmaster.pid"));
     }
 
     private void forgetServer() {

@@ -55,7 +55,7 @@ public final class Checkpoints {
      * @param isWanted polled several times a second; false fails the operation, and PostgreSQL completes a running
      *     checkpoint at its own pace
      */
-    public void runBeforeStop(Deadline stall, BooleanSupplier isWanted)
+    public void runBeforeStop(Deadline stall, BooleanSupplier isWanted, boolean isPaced)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         try (ServerSession session = context.sessions().openQuickly(stall)) {
             List<String> obstacles = PreloadedLibraries.obstaclesToStart(session);
@@ -64,17 +64,17 @@ public final class Checkpoints {
             }
         }
         stops.incrementAndGet();
-        run(stall, isWanted, new ClientWatch(context)::requireClientsCanWrite);
+        run(stall, isWanted, new ClientWatch(context)::requireClientsCanWrite, isPaced);
     }
 
     /** Runs the first checkpoint on a new timeline, unless the checkpoint before a stop takes its place. */
     public void runAfterPromotion(Deadline stall)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         long before = stops.get();
-        run(stall, () -> stops.get() == before, () -> {});
+        run(stall, () -> stops.get() == before, () -> {}, true);
     }
 
-    private void run(Deadline stall, BooleanSupplier isWanted, ServerSession.Poll check)
+    private void run(Deadline stall, BooleanSupplier isWanted, ServerSession.Poll check, boolean isPaced)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         ServerSession.Poll requireWanted = () -> {
             if (!isWanted.getAsBoolean()) {
@@ -86,7 +86,9 @@ public final class Checkpoints {
         try (ServerWork work = ServerWork.of(context, "checkpoint");
                 ServerSession session = context.sessions().open(stall.restarted())) {
             Deadline deadline = work.extend(stall);
-            writeMostBuffers(session, deadline, requireWanted);
+            if (isPaced) {
+                writeMostBuffers(session, deadline, requireWanted);
+            }
             session.executeLong("CHECKPOINT", deadline, requireWanted);
         } finally {
             running.unlock();

@@ -141,7 +141,7 @@ final class ProblemFinderTest {
         AnswerSource source = new AnswerSource(C, Optional.of(C), 3, true, false, Optional.empty());
 
         assertFound(
-                ProblemFinder.find(healthy().view(), source),
+                ProblemFinder.find(healthy().silent(A).silent(B).view(), source),
                 "cluster: the coordinator node-c could not reach a majority");
     }
 

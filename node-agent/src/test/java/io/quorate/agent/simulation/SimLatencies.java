@@ -1,0 +1,65 @@
+package io.quorate.agent.simulation;
+
+import io.quorate.agent.observation.HealthReport;
+import io.quorate.agent.observation.Latencies;
+import io.quorate.agent.observation.Latency;
+import io.quorate.agent.observation.LatencyMeter;
+import io.quorate.consensus.model.NodeId;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** Feeds the agent's meters with the delays of the simulated disk and links. */
+final class SimLatencies {
+    private static final long REPORT_TIMEOUT = 1000 * Dice.MS;
+
+    private final World world;
+    private final RaftMember member;
+    private final Probe disk = new Probe(LatencyMeter.ofDisk());
+    private final Map<NodeId, Probe> links = new TreeMap<>();
+
+    SimLatencies(World world, RaftMember member) {
+        this.world = world;
+        this.member = member;
+    }
+
+    Optional<HealthReport> measure() {
+        if (member.flushNanos() == 0) {
+            return Optional.empty();
+        }
+        Map<NodeId, Latency> measured = new TreeMap<>();
+        for (Host other : world.hosts()) {
+            if (!other.id().equals(member.id())) {
+                long roundTrip = 2
+                        * (world.network().delayOf(member.id())
+                                + world.network().delayOf(other.id()));
+                links.computeIfAbsent(other.id(), node -> new Probe(LatencyMeter.ofLink()))
+                        .next(Math.min(roundTrip, REPORT_TIMEOUT))
+                        .ifPresent(link -> measured.put(other.id(), link));
+            }
+        }
+        Optional<Latency> flush = disk.next(member.flushNanos());
+        return Optional.of(new HealthReport(true, List.of(), Optional.empty(), Optional.empty())
+                .withLatencies(new Latencies(flush, flush, measured, Optional.empty())));
+    }
+
+    private final class Probe {
+        private final LatencyMeter meter;
+        private long endsAt;
+
+        Probe(LatencyMeter meter) {
+            this.meter = meter;
+        }
+
+        Optional<Latency> next(long nanos) {
+            long now = world.events().now();
+            if (now >= endsAt) {
+                meter.end(endsAt, true);
+                meter.begin(now);
+                endsAt = now + nanos;
+            }
+            return meter.read(now);
+        }
+    }
+}
