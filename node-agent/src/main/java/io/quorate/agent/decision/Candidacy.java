@@ -140,7 +140,7 @@ public record Candidacy(
     /** Returns true if clients could not reach the node, and the synchronous standbys have every acknowledged write. */
     private static boolean isBlockedAndNotNeeded(ClusterView vacant, NodeId node) {
         ClusterState state = vacant.state();
-        return PortEvidence.seemsBlocked(vacant, node)
+        return (PortEvidence.seemsBlocked(vacant, node) || PortEvidence.hasJustGivenWay(vacant, node))
                 && !state.activeSettings().isAsync()
                 && state.sync().filter(record -> !record.isAlone()).isPresent()
                 && !state.isReliedOn(node);

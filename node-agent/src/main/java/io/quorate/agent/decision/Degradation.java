@@ -58,12 +58,12 @@ public record Degradation(NodeId node, Resource resource, Latency latency, int o
     }
 
     public String describe() {
-        String flush = " disk takes " + latency.sustainedMs() + " ms, compared with " + othersMs + " ms on other nodes";
+        String flush = " disk takes " + latency.typicalMs() + " ms, compared with " + othersMs + " ms on other nodes";
         return switch (resource) {
             case WAL_DISK -> "a flush of its WAL" + flush;
             case RAFT_DISK -> "a flush of its Raft log" + flush;
             case NETWORK ->
-                "network round trips to it are delayed by " + latency.sustainedMs() + " ms, compared with " + othersMs
+                "network round trips to it are delayed by " + latency.typicalMs() + " ms, compared with " + othersMs
                         + " ms between other nodes, and " + latency.latePercent()
                         + " % of the status reports are late or lost";
         };

@@ -46,10 +46,7 @@ public final class PortEvidence {
      * count, because a firewall may never have allowed it to.
      */
     public static boolean isBlocked(ClusterView view, NodeId node) {
-        long failing = failingNodes(view, node).stream()
-                .filter(other -> view.fresh(other).orElseThrow().role() != NodeRole.WITNESS
-                        || !report(view, other).orElseThrow().reachable().isEmpty())
-                .count();
+        long failing = credibleFailures(view, node);
         return failing >= MIN_OBSERVERS && failing > reachingNodes(view, node).size();
     }
 
@@ -58,7 +55,7 @@ public final class PortEvidence {
      * only one other node may be left in an election.
      */
     public static boolean seemsBlocked(ClusterView view, NodeId node) {
-        return !failingNodes(view, node).isEmpty() && reachingNodes(view, node).isEmpty();
+        return credibleFailures(view, node) > 0 && reachingNodes(view, node).isEmpty();
     }
 
     /** Returns the nodes that cannot reach the port of the given node. */
@@ -85,5 +82,24 @@ public final class PortEvidence {
 
     private static Optional<PortReport> report(ClusterView view, NodeId node) {
         return view.fresh(node).flatMap(NodeStatus::ports);
+    }
+
+    private static long credibleFailures(ClusterView view, NodeId node) {
+        return failingNodes(view, node).stream()
+                .filter(other -> view.fresh(other).orElseThrow().role() != NodeRole.WITNESS
+                        || !report(view, other).orElseThrow().reachable().isEmpty())
+                .count();
+    }
+
+    /** Returns true if the last lease ended because the port of this node was blocked. */
+    static boolean hasJustGivenWay(ClusterView view, NodeId node) {
+        return view.state()
+                .vacancy()
+                .filter(last -> last.lastHolder().equals(node)
+                        && report(view, node)
+                                .flatMap(PortReport::gaveWay)
+                                .map(PortReport.GaveWay::epoch)
+                                .equals(Optional.of(last.epoch())))
+                .isPresent();
     }
 }

@@ -11,6 +11,7 @@ import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Vacancy;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -51,15 +52,26 @@ public final class UnreachablePrimary {
                 && PortEvidence.isBlocked(others, view.self())
                 && successor(view)
                         .filter(next -> PortEvidence.isAlternative(others, next, view.self()))
+                        // If the port is blocked between two sites, the clients may be on this side.
+                        .filter(next -> !view.state().layout().areRemote(view.self(), next)
+                                || !view.memory()
+                                        .ports()
+                                        .orElseThrow()
+                                        .unreachable()
+                                        .contains(next))
                         .isPresent();
     }
 
     /** Returns true if the probes for the given request could still lead to {@link #shouldGiveWay}. */
     public static boolean awaitsProbes(NodeView view, long request) {
-        return PortEvidence.reporting(others(view), report -> report.clearedRequest() != request)
+        return successor(view)
+                .filter(next -> PortEvidence.reporting(
+                                        others(view),
+                                        report -> report.clearedRequest() != request
+                                                && !report.unreachable().containsAll(List.of(view.self(), next)))
                                 .size()
-                        >= PortEvidence.MIN_OBSERVERS
-                && successor(view).isPresent();
+                        >= PortEvidence.MIN_OBSERVERS)
+                .isPresent();
     }
 
     /** Returns true from the decision of rule N87 until the next grant, or until the election has timed out. */

@@ -186,7 +186,7 @@ final class Metrics {
                 Degradation.of(view, snapshot.node()).stream()
                         .collect(Collectors.toMap(
                                 each -> labels.merge(Labels.of("resource", Wording.word(each.resource()))),
-                                each -> each.latency().sustainedMs() / MILLIS)),
+                                each -> each.latency().typicalMs() / MILLIS)),
                 "quorate_degraded_seconds",
                 "Delay of each resource of this node that is much slower than on the other nodes: wal_disk, raft_disk or network.");
         gauges.addFlags(

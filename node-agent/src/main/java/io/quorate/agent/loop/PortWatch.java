@@ -53,6 +53,7 @@ final class PortWatch implements AutoCloseable {
     private final Stopwatch blocked;
     private final Stopwatch sinceLearned;
     private Optional<PortReport.GaveWay> learned = Optional.empty();
+    private boolean wasMoving;
     private long seenRequest;
     private long clearedRequest;
 
@@ -154,6 +155,12 @@ final class PortWatch implements AutoCloseable {
             primary.map(ports::get).ifPresent(PortHistory::recheck);
         }
         seenRequest = request;
+        boolean isMoving = primary.isEmpty() || others.state().switchover().isPresent();
+        if (isMoving && !wasMoving) {
+            // The next primary must not be chosen by an old probe.
+            ports.values().forEach(PortHistory::recheck);
+        }
+        wasMoving = isMoving;
         Optional<PortHistory> failingPrimary = primary.map(ports::get).filter(PortHistory::isFailing);
         ports.forEach((node, port) -> {
             boolean isPrimary = primary.equals(Optional.of(node));

@@ -81,13 +81,13 @@ record StandbyStatuses(NodeId self, ClusterState state, Map<NodeId, SeenStatus> 
     }
 
     /** Returns true if an election could rely on the node's promise, should the primary fail now. */
-    boolean couldPromise(NodeId node) {
+    boolean couldPromise(NodeId node, Set<NodeId> unreachable) {
         Member member = state.members().get(node);
         ClusterView view = new ClusterView(state, others, SeenStatus.FRESH);
         // A synchronous standby with the most WAL must be elected, even if no client can reach it.
         return member != null
                 && Eligibility.obstacles(view, member).isEmpty()
-                && !PortEvidence.seemsBlocked(view, node);
+                && !(unreachable.contains(node) && PortEvidence.seemsBlocked(view, node));
     }
 
     /**

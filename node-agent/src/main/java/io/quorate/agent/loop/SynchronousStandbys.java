@@ -7,6 +7,7 @@ import io.quorate.agent.decision.sync.SyncStep;
 import io.quorate.agent.decision.sync.SyncView;
 import io.quorate.agent.decision.sync.SyncWork;
 import io.quorate.agent.observation.NodeView;
+import io.quorate.agent.observation.PortReport;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
@@ -196,7 +197,12 @@ final class SynchronousStandbys {
         }
         SyncRun run = current.get();
         StandbyStatuses statuses = new StandbyStatuses(self, state, node.others());
-        List<ObservedStandby> standbys = standbys(run, observation, configured.get(), statuses);
+        List<ObservedStandby> standbys = standbys(
+                run,
+                observation,
+                configured.get(),
+                statuses,
+                node.memory().ports().map(PortReport::unreachable).orElse(Set.of()));
         Optional<Map<NodeId, Incarnation>> desiredStandbys =
                 desiredStandbys(run, observation, configured.get(), standbys, statuses);
         if (desiredStandbys.isEmpty()) {
@@ -332,7 +338,11 @@ final class SynchronousStandbys {
     }
 
     private List<ObservedStandby> standbys(
-            SyncRun run, ServerObservation observation, SyncSet configured, StandbyStatuses statuses) {
+            SyncRun run,
+            ServerObservation observation,
+            SyncSet configured,
+            StandbyStatuses statuses,
+            Set<NodeId> unreachable) {
         Set<NodeId> confirmed = observation.replication().confirmed(run.epoch(), run.recovered());
         Map<NodeId, Incarnation> recorded =
                 statuses.state().established().map(SyncReplication::members).orElse(Map.of());
@@ -356,7 +366,10 @@ final class SynchronousStandbys {
                     incarnation.get(),
                     recorded.containsKey(node) || configured.standbys().contains(node),
                     statuses.isLeaving(node) || (!hasFailedStandby && statuses.isToCascade(node)),
-                    run.tracks().unableFor(node, !statuses.couldPromise(node)).compareTo(MAX_SILENCE) < 0,
+                    run.tracks()
+                                    .unableFor(node, !statuses.couldPromise(node, unreachable))
+                                    .compareTo(MAX_SILENCE)
+                            < 0,
                     confirmed.contains(node),
                     run.tracks().notConnectedFor(node),
                     run.tracks().notProgressingFor(node),
