@@ -81,7 +81,7 @@ parts_by_subject() {
     slow_part adoption AdoptionIT,AdoptionCheckIT,AdoptedSettingsIT,ReleaseIT,HurriedOwnerIT,StandaloneServerIT
     needs_root=yes prepare='ensure curl repmgr' slow_part migrations MigrationIT
     slow_part security AccessIT,SupportBundleIT,CertificateAuthorityIT,TlsChangeoverIT,EncryptionIT,LocalConnectionsIT
-    prepare='ensure haproxy iptables prometheus' slow_part routing BlockedPortIT,HttpIT,PgBouncerIT,PgBouncerSetupIT,ConnectionStringsIT,HookIT
+    prepare='ensure gcc haproxy iptables prometheus' slow_part routing BlockedPortIT,DegradedIT,HttpIT,PgBouncerIT,PgBouncerSetupIT,ConnectionStringsIT,HookIT
     needs_root=yes prepare='ensure keepalived' test_part "applications with the drivers of Debian 13" deploy ApplicationsIT
     prepare='ensure prometheus chromium' slow_part monitoring AlertsIT,PageIT,OddPageIT,ExplainIT,ClusterctlIT
     needs_root=yes prepare='ensure vde-switch vde-wirefilter' slow_part sites SitesIT
