@@ -113,6 +113,23 @@ public final class AccessFile {
         }
     }
 
+    /** Parses the client's own certificate. */
+    public X509Certificate certificate() throws IOException {
+        try {
+            String block = BLOCK.matcher(text)
+                    .results()
+                    .filter(each -> each.group(1).equals("CERTIFICATE"))
+                    .findFirst()
+                    .orElseThrow(() -> new IllegalArgumentException("it contains no certificate"))
+                    .group(2);
+            return (X509Certificate) CertificateFactory.getInstance("X.509")
+                    .generateCertificate(
+                            new ByteArrayInputStream(Base64.getMimeDecoder().decode(block)));
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
+            throw corrupt(file, e);
+        }
+    }
+
     private static IOException corrupt(Path file, Exception cause) {
         return new IOException(
                 "file " + file + " is corrupt (" + cause.getMessage() + "): expected " + EXPECTED, cause);

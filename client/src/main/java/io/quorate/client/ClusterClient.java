@@ -37,6 +37,8 @@ import io.quorate.proto.v1.GetSettingsRequest;
 import io.quorate.proto.v1.GetSupportDataRequest;
 import io.quorate.proto.v1.InviteMemberReply;
 import io.quorate.proto.v1.InviteMemberRequest;
+import io.quorate.proto.v1.IssuePoolCertificateReply;
+import io.quorate.proto.v1.IssuePoolCertificateRequest;
 import io.quorate.proto.v1.LossExplanation;
 import io.quorate.proto.v1.Member;
 import io.quorate.proto.v1.MoveMemberReply;
@@ -324,11 +326,21 @@ public final class ClusterClient implements AutoCloseable {
 
     /** Returns the content of a client certificate file that succeeds the caller's, or an empty text if no renewal is due. */
     public Outcome<String> renewCertificate(Duration timeout) {
-        return command(
+        return new CoordinatorSearch(channels, endpoints, patience)
+                .runWithoutStatus(
                         AccessServiceGrpc.getRenewCertificateMethod(),
                         RenewCertificateRequest.getDefaultInstance(),
-                        timeout)
+                        after(timeout))
                 .map(RenewCertificateReply::getFile);
+    }
+
+    /** Returns the content of a client certificate file with the role pool, for the name of the calling renewable operator. */
+    public Outcome<String> issuePoolCertificate(Duration timeout) {
+        return command(
+                        AccessServiceGrpc.getIssuePoolCertificateMethod(),
+                        IssuePoolCertificateRequest.getDefaultInstance(),
+                        timeout)
+                .map(IssuePoolCertificateReply::getFile);
     }
 
     /** Starts, continues or cancels a rotation of the certificate authority. {@link #status} shows its progress. */

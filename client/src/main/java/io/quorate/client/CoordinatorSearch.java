@@ -75,6 +75,34 @@ final class CoordinatorSearch {
         return new Outcome.Unreached<>(obstacle);
     }
 
+    /**
+     * Sends a request that is safe to repeat to one agent after another, and follows their hints. This is for callers
+     * that may not read the status. A refusal does not end the search, because that agent may have left the cluster.
+     */
+    <Q, P> Outcome<P> runWithoutStatus(MethodDescriptor<Q, P> method, Q request, Deadline deadline) {
+        Deque<Endpoint> candidates = new ArrayDeque<>(known);
+        Set<Endpoint> tried = new LinkedHashSet<>();
+        List<String> reasons = new ArrayList<>();
+        boolean isRefused = false;
+        while (!candidates.isEmpty()) {
+            Endpoint candidate = candidates.removeFirst();
+            if (!tried.add(candidate)) {
+                continue;
+            }
+            // An agent that hangs must leave time for the others.
+            Deadline share = after(deadline.timeRemaining(TimeUnit.MILLISECONDS) / (candidates.size() + 1));
+            Exchange.Result<P> result = Exchange.run(channels, candidate, method, request, share, response -> {});
+            if (result.last().isPresent()) {
+                return new Outcome.Done<>(result.last().get());
+            }
+            isRefused |= result.end().verdict() == CallResult.Verdict.REFUSED;
+            reasons.add(candidate + ": " + result.end().reason());
+            result.end().hint().ifPresent(hint -> candidates.addFirst(hint.endpoint()));
+        }
+        String obstacle = String.join("; ", reasons);
+        return isRefused ? new Outcome.Refused<>(obstacle) : new Outcome.Unreached<>(obstacle);
+    }
+
     /** Sends the command to one agent. */
     private interface CommandSender<P> {
         Exchange.Result<P> to(Endpoint endpoint);

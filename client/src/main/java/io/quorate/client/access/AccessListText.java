@@ -110,6 +110,9 @@ record AccessListText(AccessStatus access, long nowMs, LongFunction<String> cloc
     }
 
     private static String role(ClientCertificate certificate) {
+        if (certificate.getPool()) {
+            return "pool";
+        }
         return certificate.getViewer() ? "viewer" : "operator";
     }
 

@@ -21,7 +21,7 @@ public enum Check {
     BACKUP(Source.CLUSTER),
     /** Checks that no client certificate expires within 30 days, and that no rotation of the CA is unfinished. */
     ACCESS(Source.CLUSTER),
-    /** Checks that no connection pool reports that it cannot reach the primary. */
+    /** Checks that no connection pool reports that it cannot reach the primary, or has an operator certificate. */
     POOLS(Source.CLUSTER),
     /** Checks that the node is in the state that its role has in a healthy cluster. */
     ROLE(Source.STATUS),

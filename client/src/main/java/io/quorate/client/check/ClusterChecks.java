@@ -78,7 +78,8 @@ final class ClusterChecks {
                 .filter(problem -> ProblemCode.of(problem.getCode()) == ProblemCode.POOL_CANNOT_REACH_PRIMARY)
                 .map(problem -> Judgement.critical(problem.getWhat()))
                 .findFirst()
-                .orElseGet(() -> Judgement.ok(
+                .orElseGet(() -> PoolAccessCheck.judge(
+                        status,
                         count == 0
                                 ? "no pool controller is connected"
                                 : "no pool controller reports a fault (" + count + " connected)"));

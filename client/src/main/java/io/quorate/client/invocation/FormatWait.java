@@ -33,6 +33,9 @@ public final class FormatWait {
     /** The first Raft log format for the policy setting {@code degraded_switchover}. */
     public static final int DEGRADED_FORMAT = 13;
 
+    /** The first format whose agents accept the client certificates of pool controllers. */
+    public static final int POOL_ROLE_FORMAT = 13;
+
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration SILENT_AGENT_TIMEOUT = Duration.ofSeconds(3);

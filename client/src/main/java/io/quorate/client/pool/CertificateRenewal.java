@@ -16,7 +16,7 @@ import java.util.function.Consumer;
 /** Replaces the controller's client certificate file before it expires. The agents decide when that is due. */
 final class CertificateRenewal implements AutoCloseable {
     private static final Duration INTERVAL = Duration.ofHours(1);
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private final KnownAgents agents;
     private final Consumer<String> log;

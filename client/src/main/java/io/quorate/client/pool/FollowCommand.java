@@ -27,7 +27,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         description = {
             "Keep PgBouncer pointed at the primary, and pause its clients during a switchover.",
-            "Run this on the PgBouncer host as the PgBouncer user, with an operator's client certificate. It runs until it is stopped. 'clusterctl pgbouncer setup' starts it as a service."
+            "Run this on the PgBouncer host as the PgBouncer user, with a client certificate from 'quorate-agent access NAME --pool'. It runs until it is stopped. 'clusterctl pgbouncer setup' starts it as a service."
         },
         footer = "  clusterctl follow --pgbouncer")
 public final class FollowCommand implements Callable<Integer> {

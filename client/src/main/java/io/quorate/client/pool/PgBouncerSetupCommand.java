@@ -5,6 +5,7 @@ import io.quorate.client.Endpoint;
 import io.quorate.client.Outcome;
 import io.quorate.client.PrimaryWatch;
 import io.quorate.client.invocation.ExitCode;
+import io.quorate.client.invocation.FormatWait;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.UsageException;
 import io.quorate.client.output.JsonText;
@@ -29,7 +30,7 @@ import picocli.CommandLine.Option;
         sortOptions = false,
         description = {
             "Configure and start PgBouncer and its controller on this host, and test a login.",
-            "Run this as root on the application's host, with a client certificate from 'quorate-agent access NAME --renewable'. The role's password is read from PGPASSWORD or from the terminal. Run it again to add a role, or to replace a password or the certificate."
+            "Run this as root on the application's host, with a client certificate from 'quorate-agent access NAME --pool'. The role's password is read from PGPASSWORD or from the terminal. Run it again to add a role, or to replace a password or the certificate."
         },
         footer = {
             "  clusterctl --access pool1.pem pgbouncer setup --user app",
@@ -40,6 +41,9 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
     private static final int OLDEST_VERSION = 18;
     private static final int PREPARED_STATEMENTS_VERSION = 21;
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
+    private static final String POOL_ROLE_UNSUPPORTED =
+            "a pool certificate requires Raft log format " + FormatWait.POOL_ROLE_FORMAT
+                    + ": upgrade and start all agents, and end any 'quorate-agent hold-format'. Until then, use a certificate from 'quorate-agent access NAME --renewable'";
 
     private final Invocation invocation;
 
@@ -84,9 +88,8 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
                 .accessFile()
                 .filter(file -> !file.isFromAgent() && !file.isRenewable())
                 .ifPresent(file -> {
-                    throw new UsageException(
-                            "the controller would be unable to renew the certificate in " + file.path()
-                                    + ": run 'quorate-agent access pool1 --renewable' on a node, and pass that file with --access");
+                    throw new UsageException("the controller would be unable to renew the certificate in " + file.path()
+                            + ": run 'quorate-agent access pool1 --pool' on a node, and pass that file with --access");
                 });
         requireOneLine(user, "value \"" + user + "\" for --user");
         try {
@@ -94,13 +97,24 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
                     PoolHost.findPgBouncer(invocation.shell().environment().getOrDefault("PATH", ""));
             PoolHost host = directory == null ? PoolHost.services() : PoolHost.in(directory.toAbsolutePath());
             String settings = settings(host, program);
-            Outcome<Endpoint> primary = findPrimary(host);
-            if (primary instanceof Outcome.Done<Endpoint> found) {
+            Optional<AccessFile> given = invocation.accessFile().filter(file -> !file.isFromAgent());
+            Optional<PoolCertificate> certificate =
+                    given.isPresent() ? Optional.of(PoolCertificate.of(given.get())) : Optional.empty();
+            Outcome<PrimaryNews> primary = findPrimary(
+                    host, certificate.filter(PoolCertificate::isPool).isPresent());
+            if (primary instanceof Outcome.Done<PrimaryNews> found) {
+                Endpoint address = Endpoint.parse(found.value().getPrimary().getPostgresAddress());
                 Login login = new Login(user, database == null ? user : database, password());
                 Runnable endWait = invocation.beginWait("PgBouncer has not yet been started and tested with a login");
                 try {
-                    login.test(found.value(), Duration.ZERO);
-                    install(host, program, settings, found.value(), login);
+                    login.test(address, Duration.ZERO);
+                    Optional<String> stored = certificate.isPresent()
+                            ? Optional.of(certificate
+                                    .get()
+                                    .contentFor(
+                                            host.certificate(), found.value().getSupportsPoolRole(), invocation))
+                            : Optional.empty();
+                    install(host, program, settings, address, login, stored);
                 } finally {
                     endWait.run();
                 }
@@ -162,26 +176,33 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
     }
 
     /** Uses the controller's own call, which also shows that the agents accept the certificate for it. */
-    private Outcome<Endpoint> findPrimary(PoolHost host) throws IOException, InterruptedException {
+    private Outcome<PrimaryNews> findPrimary(PoolHost host, boolean isPool) throws IOException, InterruptedException {
         long end = System.nanoTime() + invocation.timeout(TIMEOUT).toNanos();
+        Optional<String> unsupported = Optional.empty();
         try (PrimaryWatch watch = invocation.watchPrimary()) {
             while (System.nanoTime() - end < 0 && watch.refusal().isEmpty()) {
                 for (PrimaryNews news : watch.next(Duration.ofMillis(100))) {
-                    if (news.getPrimary().getFirstHand()) {
+                    // A new cluster needs a few seconds to switch to the latest format, so keep waiting.
+                    unsupported =
+                            Optional.of(POOL_ROLE_UNSUPPORTED).filter(why -> isPool && !news.getSupportsPoolRole());
+                    if (news.getPrimary().getFirstHand() && unsupported.isEmpty()) {
                         host.requireSameCluster(news.getApiAddressesList());
-                        return new Outcome.Done<>(
-                                Endpoint.parse(news.getPrimary().getPostgresAddress()));
+                        return new Outcome.Done<>(news);
                     }
                 }
             }
-            return watch.refusal()
-                    .<Outcome<Endpoint>>map(Outcome.Refused::new)
+            return unsupported
+                    .or(() -> watch.refusal()
+                            .map(why ->
+                                    isPool ? why + " (agents of earlier versions reject all pool certificates)" : why))
+                    .<Outcome<PrimaryNews>>map(Outcome.Refused::new)
                     .orElseGet(() -> new Outcome.Unreached<>(
                             "no agent reported that it is the primary: see 'clusterctl status'"));
         }
     }
 
-    private void install(PoolHost host, String program, String settings, Endpoint primary, Login login)
+    private void install(
+            PoolHost host, String program, String settings, Endpoint primary, Login login, Optional<String> certificate)
             throws IOException, InterruptedException {
         PoolFiles files = host.files();
         String before = PoolFiles.read(host.settings());
@@ -192,7 +213,7 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
         if (!before.isEmpty() && !PgBouncerConfig.isOwn(before)) {
             files.write(Path.of(host.settings() + ".before-quorate"), before);
         }
-        String access = installCertificate(host);
+        String access = installCertificate(host, certificate);
         files.write(host.users(), users);
         files.write(host.databases(), databases);
         files.write(host.settings(), settings);
@@ -222,14 +243,15 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
     }
 
     /** Copies the certificate to where the controller can renew it, and returns the value for {@code --access}. */
-    private String installCertificate(PoolHost host) throws IOException {
-        Optional<AccessFile> given = invocation.accessFile();
-        if (given.isEmpty() || given.get().isFromAgent()) {
-            return given.map(file -> file.path().toAbsolutePath().toString()).orElse("none");
+    private String installCertificate(PoolHost host, Optional<String> content) throws IOException {
+        if (content.isEmpty()) {
+            return invocation
+                    .accessFile()
+                    .map(file -> file.path().toAbsolutePath().toString())
+                    .orElse("none");
         }
-        Path copy = host.state().resolve("access.pem");
-        host.files().write(copy, given.get().text());
-        return copy.toString();
+        host.files().write(host.certificate(), content.get());
+        return host.certificate().toString();
     }
 
     private void printResult(Endpoint pool, Login login, List<String> commands) {

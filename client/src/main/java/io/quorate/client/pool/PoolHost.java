@@ -66,6 +66,10 @@ record PoolHost(boolean usesServices, Path configuration, Path state, Path socke
         return state.resolve("databases.ini");
     }
 
+    Path certificate() {
+        return state.resolve("access.pem");
+    }
+
     Path socket(int port) {
         return sockets.resolve(".s.PGSQL." + port);
     }

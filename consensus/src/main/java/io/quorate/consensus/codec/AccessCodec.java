@@ -37,6 +37,7 @@ public final class AccessCodec {
                 .setSerial(certificate.serial())
                 .setName(certificate.name())
                 .setViewer(certificate.isViewer())
+                .setPool(certificate.isPool())
                 .setIssuedAtMs(certificate.issuedAtMs())
                 .setExpiresAtMs(certificate.expiresAtMs())
                 .setAuthority(certificate.authority())
@@ -114,7 +115,8 @@ public final class AccessCodec {
                 message.getViewer(),
                 message.getIssuedAtMs(),
                 message.getExpiresAtMs(),
-                message.getAuthority());
+                message.getAuthority(),
+                message.getPool());
     }
 
     private static AuthorityRotation fromProto(io.quorate.proto.v1.AuthorityRotation message) throws CodecException {

@@ -55,6 +55,9 @@ public sealed interface ClusterCommand {
     /** The first format version that supports switchovers away from a degraded primary. */
     int DEGRADED_FORMAT = 13;
 
+    /** The first format version whose agents accept the client certificates of pool controllers. */
+    int POOL_ROLE_FORMAT = 13;
+
     <R> R accept(CommandHandler<R> handler);
 
     /**

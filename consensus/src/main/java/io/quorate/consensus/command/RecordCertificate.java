@@ -12,4 +12,9 @@ public record RecordCertificate(ClientCertificate certificate, long atMs) implem
     public <R> R accept(CommandHandler<R> handler) {
         return handler.recordCertificate(this);
     }
+
+    @Override
+    public int formatVersion() {
+        return certificate.isPool() ? POOL_ROLE_FORMAT : RECONFIGURATION_FORMAT;
+    }
 }

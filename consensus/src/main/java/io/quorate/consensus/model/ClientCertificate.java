@@ -8,4 +8,16 @@ package io.quorate.consensus.model;
  * @param authority the fingerprint of the certificate authority that signed the certificate
  */
 public record ClientCertificate(
-        String serial, String name, boolean isViewer, long issuedAtMs, long expiresAtMs, String authority) {}
+        String serial,
+        String name,
+        boolean isViewer,
+        long issuedAtMs,
+        long expiresAtMs,
+        String authority,
+        boolean isPool) {
+    /** Describes the certificate of an operator or a viewer. */
+    public ClientCertificate(
+            String serial, String name, boolean isViewer, long issuedAtMs, long expiresAtMs, String authority) {
+        this(serial, name, isViewer, issuedAtMs, expiresAtMs, authority, false);
+    }
+}

@@ -36,7 +36,7 @@ final class Routes implements AutoCloseable {
         Path home = ServerAccount.newDirectory(folder);
         Path certificate = home.resolve("pool1.pem");
         int port = FreePorts.next();
-        cluster.shell("n1", "quorate-agent access pool1 --renewable --file " + certificate);
+        cluster.shell("n1", "quorate-agent access pool1 --pool --file " + certificate);
         Map<String, String> environment = new HashMap<>(FollowedPool.SERVICE_ENVIRONMENT);
         environment.put("PATH", programs + ":" + cluster.programs().resolve("bin") + ":/usr/bin:/bin");
         environment.put("PGPASSWORD", cluster.password);

@@ -31,6 +31,8 @@ import io.quorate.proto.v1.ApplyRotationStepReply;
 import io.quorate.proto.v1.ApplyRotationStepRequest;
 import io.quorate.proto.v1.AuthorityRotation;
 import io.quorate.proto.v1.GetNodeAccessRequest;
+import io.quorate.proto.v1.IssuePoolCertificateReply;
+import io.quorate.proto.v1.IssuePoolCertificateRequest;
 import io.quorate.proto.v1.NodeAccess;
 import io.quorate.proto.v1.RenewCertificateReply;
 import io.quorate.proto.v1.RenewCertificateRequest;
@@ -171,40 +173,72 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
     @Override
     public void renewCertificate(RenewCertificateRequest request, StreamObserver<RenewCertificateReply> reply) {
         respond(reply, "RenewCertificate", () -> {
-            Duration lifetime = CallerGate.renewal()
-                    .orElseThrow(() -> Refusals.refused("the client certificate was not created with --renewable"));
+            Duration lifetime = renewalLifetime();
             ClientCertificate current = CallerGate.clientCertificate().orElseThrow();
             if (current.expiresAtMs() - System.currentTimeMillis() > lifetime.toMillis() / 2) {
                 return CompletableFuture.completedFuture(RenewCertificateReply.getDefaultInstance());
             }
             Caller caller = CallerGate.caller().orElseThrow();
             return commands.requireConfirmed()
-                    .thenApplyAsync(confirmed -> renew(caller, current, lifetime), fileThread.executor());
+                    .thenApplyAsync(
+                            confirmed -> {
+                                String file = issue(caller, current, lifetime);
+                                commands.recordRequest("renewed client certificate " + current.serial(), caller.name());
+                                return RenewCertificateReply.newBuilder()
+                                        .setFile(file)
+                                        .build();
+                            },
+                            fileThread.executor());
         });
+    }
+
+    @Override
+    public void issuePoolCertificate(
+            IssuePoolCertificateRequest request, StreamObserver<IssuePoolCertificateReply> reply) {
+        respond(reply, "IssuePoolCertificate", () -> {
+            commands.requireCoordinator();
+            commands.requireFormat(ClusterCommand.POOL_ROLE_FORMAT);
+            Duration lifetime = renewalLifetime();
+            ClientCertificate current = CallerGate.clientCertificate().orElseThrow();
+            Caller pool = new Caller(CallerGate.caller().orElseThrow().cluster(), Caller.Role.POOL, current.name());
+            return commands.requireConfirmed()
+                    .thenApplyAsync(
+                            confirmed -> {
+                                String file = issue(pool, current, lifetime);
+                                commands.recordRequest("issued a pool certificate for " + pool.name(), pool.name());
+                                return IssuePoolCertificateReply.newBuilder()
+                                        .setFile(file)
+                                        .build();
+                            },
+                            fileThread.executor());
+        });
+    }
+
+    private static Duration renewalLifetime() {
+        return CallerGate.renewal()
+                .orElseThrow(() -> Refusals.refused("the client certificate was not created with --renewable"));
     }
 
     /**
      * Issues the successor. It keeps the time of issue, so a concurrent revocation of the name covers it too. The call is
      * refused during a rotation, because a leaked certificate must not be exchanged for one of the new authority. */
-    private RenewCertificateReply renew(Caller caller, ClientCertificate current, Duration lifetime) {
+    private String issue(Caller caller, ClientCertificate current, Duration lifetime) {
         ClusterState state = log.applied().state();
         if (state.access().revocationOf(current).isPresent()) {
             throw Refusals.refused("the client certificate of " + caller.name() + " was revoked");
         }
         if (state.access().rotation().isPresent() || !credentials.trusted().contains(current.authority())) {
-            throw Refusals.refused("the certificate authority is being replaced: run 'quorate-agent access "
-                    + caller.name() + " --renewable' on a node");
+            throw Refusals.refused("the certificate authority is being replaced: run '" + caller.accessCommand()
+                    + (caller.role() == Caller.Role.POOL ? "" : " --renewable") + "' on a node");
         }
         try {
-            String file = ClientCertificateFile.of(
+            return ClientCertificateFile.of(
                     CertificateAuthority.read(credentials.files().secrets()),
                     caller,
                     Instant.ofEpochMilli(current.issuedAtMs()),
                     Instant.now().plus(lifetime),
                     Optional.of(lifetime),
                     state.members().values().stream().map(Member::apiAddress).toList());
-            commands.recordRequest("renewed client certificate " + current.serial(), caller.name());
-            return RenewCertificateReply.newBuilder().setFile(file).build();
         } catch (IdentityException e) {
             throw Refusals.refused(String.valueOf(e.getMessage()));
         }

@@ -1,6 +1,7 @@
 package io.quorate.agent.access;
 
 import io.quorate.agent.transport.NodeCredentials;
+import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.RecordCertificate;
 import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.log.ClusterLog;
@@ -39,13 +40,18 @@ final class CertificateRecorder {
     /** Returns false if a certificate has to wait for a majority, or for the upgrade of all agents. */
     boolean run() throws IOException, InterruptedException, ExecutionException {
         credentials.clients().store();
+        boolean isComplete = true;
         for (ClientCertificate certificate : credentials.clients().used()) {
-            if (!record(certificate)) {
+            if (certificate.isPool() && log.applied().state().formatVersion() < ClusterCommand.POOL_ROLE_FORMAT) {
+                // The other certificates need not wait for the upgrade.
+                isComplete = false;
+            } else if (record(certificate)) {
+                credentials.clients().forget(certificate);
+            } else {
                 return false;
             }
-            credentials.clients().forget(certificate);
         }
-        return true;
+        return isComplete;
     }
 
     private boolean record(ClientCertificate certificate) throws InterruptedException, ExecutionException {

@@ -37,7 +37,11 @@ import picocli.CommandLine.Spec;
         description =
                 "Create a client certificate file for clusterctl --access. Until it expires or is revoked, anyone who has the file can use its role from any machine that can reach the agents. Run this command on a node, as the agent's user.",
         mixinStandardHelpOptions = true,
-        footer = {"  quorate-agent access alice", "  quorate-agent access monitoring --viewer --days 90"})
+        footer = {
+            "  quorate-agent access alice",
+            "  quorate-agent access monitoring --viewer --days 90",
+            "  quorate-agent access pool1 --pool"
+        })
 final class AccessCommand implements Callable<Integer> {
     private static final int MAX_DAYS = 3650;
 
@@ -56,9 +60,15 @@ final class AccessCommand implements Callable<Integer> {
     private boolean isViewer;
 
     @Option(
+            names = "--pool",
+            description =
+                    "Grant only what a PgBouncer controller needs: to follow the primary, report on its pool and renew this certificate.")
+    private boolean isPool;
+
+    @Option(
             names = "--renewable",
             description =
-                    "Let the holder renew the certificate until its name is revoked, as the PgBouncer controller does.")
+                    "Let an operator renew the certificate until its name is revoked. For a PgBouncer controller, use --pool instead.")
     private boolean isRenewable;
 
     @Option(
@@ -92,6 +102,10 @@ final class AccessCommand implements Callable<Integer> {
                     spec.commandLine(),
                     "invalid value \"" + days + "\" for --days: expected an integer from 1 to " + MAX_DAYS);
         }
+        if (isViewer && isPool) {
+            throw new ParameterException(
+                    spec.commandLine(), "a certificate has one role: specify either --pool or --viewer");
+        }
         if (isViewer && isRenewable) {
             throw new ParameterException(spec.commandLine(), "--renewable requires an operator: omit --viewer");
         }
@@ -118,22 +132,29 @@ final class AccessCommand implements Callable<Integer> {
                     .println("file \"" + to + "\" already exists: remove it, or specify another file with --file");
             return AgentExit.PRECONDITION.code();
         }
-        Caller caller = new Caller(agent.cluster(), isViewer ? Caller.Role.VIEWER : Caller.Role.OPERATOR, name);
+        Caller caller = new Caller(agent.cluster(), role(), name);
         CertificateAuthority authority = new AuthorityFiles(agent.directories().secrets()).readForClients();
         String text = ClientCertificateFile.of(
                 authority,
                 caller,
                 Instant.now(),
                 Instant.now().plus(Duration.ofDays(days)),
-                isRenewable ? Optional.of(Duration.ofDays(days)) : Optional.empty(),
+                isRenewable || isPool ? Optional.of(Duration.ofDays(days)) : Optional.empty(),
                 agent.members().stream().map(Member::apiAddress).toList());
         DurableFiles.secretsOfAgent().write(to, text);
         spec.commandLine().getOut().println("created " + to + ": " + caller.describe() + " for " + days + " days");
-        FirstUse.of(text, authority, agent)
+        FirstUse.of(text, caller.role(), authority, agent)
                 .ifPresent(reason -> spec.commandLine()
                         .getErr()
                         .println("could not test the certificate with the agent on this node (" + reason
                                 + "): 'clusterctl access list' shows it after its first use"));
         return AgentExit.OK.code();
+    }
+
+    private Caller.Role role() {
+        if (isPool) {
+            return Caller.Role.POOL;
+        }
+        return isViewer ? Caller.Role.VIEWER : Caller.Role.OPERATOR;
     }
 }

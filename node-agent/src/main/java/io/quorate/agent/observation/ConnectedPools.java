@@ -20,6 +20,12 @@ public record ConnectedPools(List<Entry> entries, int omitted) {
     private static final Comparator<Entry> BY_IDENTITY =
             Comparator.comparing(Entry::name).thenComparing(Entry::certificate).thenComparingLong(Entry::instance);
 
+    private static final Comparator<Entry> BY_URGENCY = Comparator.comparing(
+                    (Entry entry) -> !entry.state().isFault())
+            .thenComparing(entry -> !entry.role().equals("operator"))
+            .thenComparing(Entry::state)
+            .thenComparing(BY_IDENTITY);
+
     public ConnectedPools {
         entries = List.copyOf(entries);
     }
@@ -39,15 +45,14 @@ public record ConnectedPools(List<Entry> entries, int omitted) {
     }
 
     /**
-     * Lists each controller once, with its worst state. Faults come first, so that the limit omits them last.
+     * Lists each controller once, with its worst state. Faults and operators come first, so that the limit omits them last.
      *
      * @param atLeast how many controllers are known to exist, if the reports are incomplete
      */
     public static ConnectedPools of(Stream<Entry> reports, int atLeast) {
         Set<Entry> seen = new TreeSet<>(BY_IDENTITY);
         List<Entry> listed = new ArrayList<>();
-        for (Entry entry : reports.sorted(Comparator.comparing(Entry::state).thenComparing(BY_IDENTITY))
-                .toList()) {
+        for (Entry entry : reports.sorted(BY_URGENCY).toList()) {
             if (seen.add(entry) && listed.size() < MAX_ENTRIES) {
                 listed.add(entry);
             }

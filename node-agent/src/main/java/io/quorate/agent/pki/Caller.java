@@ -21,7 +21,8 @@ public record Caller(String cluster, Role role, String name) {
             "1 to 40 letters, digits, dots, hyphens, @ or _, beginning with a letter or digit";
 
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._@-]{0,39}");
-    private static final Pattern URI = Pattern.compile("quorate://([a-z0-9-]+)/(node|operator|viewer)/(" + NAME + ")");
+    private static final Pattern URI =
+            Pattern.compile("quorate://([a-z0-9-]+)/(node|operator|viewer|pool)/(" + NAME + ")");
 
     /** The type of an alternative name that is a URI. */
     private static final int URI_NAME = 6;
@@ -34,6 +35,8 @@ public record Caller(String cluster, Role role, String name) {
         OPERATOR,
         /** A user with read-only access. */
         VIEWER,
+        /** The controller of a connection pool. Agents that do not know this role reject its certificates. */
+        POOL,
         /**
          * A machine that is about to become this node and has no certificate yet. It presents an {@link JoinToken},
          * which allows it only to join.
@@ -80,8 +83,13 @@ public record Caller(String cluster, Role role, String name) {
     public String describe() {
         return switch (role) {
             case OPERATOR -> name + " is an operator";
-            case NODE, VIEWER -> name + " is a " + role.word();
+            case NODE, VIEWER, POOL -> name + " is a " + role.word();
             case INVITED -> name + " has a join token and has not joined yet";
         };
+    }
+
+    /** Returns the command that issues another client certificate with this name and no further permissions. */
+    public String accessCommand() {
+        return "quorate-agent access " + name + (role == Role.VIEWER || role == Role.POOL ? " --" + role.word() : "");
     }
 }

@@ -58,6 +58,7 @@ public final class ClientCertificates {
                         .map(uri -> Long.parseLong(uri.group(1)))
                         .orElse(0L),
                 expiry.toEpochMilli(),
-                Certificates.fingerprint(authority)));
+                Certificates.fingerprint(authority),
+                caller.role() == Caller.Role.POOL));
     }
 }

@@ -3,6 +3,7 @@ package io.quorate.agent.routing;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
+import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
@@ -22,7 +23,9 @@ final class PrimaryUpdates {
      * @param pauseFor the ID of the switchover for which the pools must pause, or 0
      */
     static PrimaryNews of(NodeStatus own, Map<NodeId, SeenStatus> others, ClusterState state, long pauseFor) {
-        PrimaryNews.Builder update = PrimaryNews.newBuilder().setAgentIncarnation(own.agentIncarnation());
+        PrimaryNews.Builder update = PrimaryNews.newBuilder()
+                .setAgentIncarnation(own.agentIncarnation())
+                .setSupportsPoolRole(state.formatVersion() >= ClusterCommand.POOL_ROLE_FORMAT);
         state.members().values().stream()
                 .filter(Member::isData)
                 .forEach(member -> update.addApiAddresses(member.apiAddress()));

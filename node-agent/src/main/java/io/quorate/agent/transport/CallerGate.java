@@ -211,7 +211,8 @@ public final class CallerGate implements ServerInterceptor {
                 .map(revocation -> Status.UNAUTHENTICATED.withDescription("the client certificate of "
                         + revocation.name() + " was revoked on "
                         + MINUTE.format(Instant.ofEpochMilli(revocation.atMs()).atOffset(ZoneOffset.UTC))
-                        + " UTC: to issue a new one, run this on a node: quorate-agent access " + revocation.name()));
+                        + " UTC: to issue a new one, run this on a node: "
+                        + verdict.caller().orElseThrow().accessCommand()));
     }
 
     /**
@@ -255,7 +256,7 @@ public final class CallerGate implements ServerInterceptor {
         return end.map(day -> Status.UNAUTHENTICATED.withDescription(
                 "the client certificate of " + caller.name() + " expired on " + DAY.format(day.atOffset(ZoneOffset.UTC))
                         + " (the time on " + node + " is " + MINUTE.format(now.atOffset(ZoneOffset.UTC))
-                        + " UTC): to issue a new one, run this on a node: quorate-agent access " + caller.name()));
+                        + " UTC): to issue a new one, run this on a node: " + caller.accessCommand()));
     }
 
     private static Optional<Status> forbidden(Caller caller, String method) {

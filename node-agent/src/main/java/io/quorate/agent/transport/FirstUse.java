@@ -5,11 +5,14 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.pki.Caller;
 import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.ClientCertificateFile;
 import io.quorate.agent.pki.IdentityException;
+import io.quorate.proto.v1.AccessServiceGrpc;
 import io.quorate.proto.v1.ClusterServiceGrpc;
 import io.quorate.proto.v1.GetVersionRequest;
+import io.quorate.proto.v1.RenewCertificateRequest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -28,7 +31,8 @@ public final class FirstUse {
      *
      * @param content the content of the client certificate file
      */
-    public static Optional<String> of(String content, CertificateAuthority authority, AgentConfig config)
+    public static Optional<String> of(
+            String content, Caller.Role role, CertificateAuthority authority, AgentConfig config)
             throws IdentityException, IOException {
         if (!Files.exists(config.directories().state().resolve(CertificateAuthority.TLS_MARKER))) {
             return Optional.of("it has not run with TLS yet");
@@ -41,9 +45,16 @@ public final class FirstUse {
                 .proxyDetector(target -> null)
                 .build();
         try {
-            var unused = ClusterServiceGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                    .getVersion(GetVersionRequest.getDefaultInstance());
+            if (role == Caller.Role.POOL) {
+                // A new certificate is not due for renewal, so this call changes nothing.
+                var unused = AccessServiceGrpc.newBlockingStub(channel)
+                        .withDeadlineAfter(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                        .renewCertificate(RenewCertificateRequest.getDefaultInstance());
+            } else {
+                var unused = ClusterServiceGrpc.newBlockingStub(channel)
+                        .withDeadlineAfter(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                        .getVersion(GetVersionRequest.getDefaultInstance());
+            }
             return Optional.empty();
         } catch (StatusRuntimeException e) {
             Throwable cause = e.getCause();

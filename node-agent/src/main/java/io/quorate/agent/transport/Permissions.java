@@ -3,6 +3,7 @@ package io.quorate.agent.transport;
 import static io.quorate.agent.pki.Caller.Role.INVITED;
 import static io.quorate.agent.pki.Caller.Role.NODE;
 import static io.quorate.agent.pki.Caller.Role.OPERATOR;
+import static io.quorate.agent.pki.Caller.Role.POOL;
 import static io.quorate.agent.pki.Caller.Role.VIEWER;
 
 import io.quorate.agent.pki.Caller.Role;
@@ -38,7 +39,8 @@ final class Permissions {
         allow(
                 EnumSet.of(OPERATOR),
                 AccessServiceGrpc.SERVICE_NAME,
-                List.of("RevokeAccess", "RotateAuthority", "RenewCertificate"));
+                List.of("RevokeAccess", "RotateAuthority", "IssuePoolCertificate"));
+        allow(EnumSet.of(OPERATOR, POOL), AccessServiceGrpc.SERVICE_NAME, List.of("RenewCertificate"));
         allow(EnumSet.of(NODE, OPERATOR, VIEWER), AccessServiceGrpc.SERVICE_NAME, List.of("GetNodeAccess"));
         allow(EnumSet.of(NODE), AccessServiceGrpc.SERVICE_NAME, List.of("StoreAuthority", "ApplyRotationStep"));
         allow(
@@ -91,7 +93,7 @@ final class Permissions {
     static {
         // A switchover waits for the pools that follow the primary, so a viewer, who must not affect the cluster, may
         // not call this.
-        allow(EnumSet.of(OPERATOR), PoolServiceGrpc.SERVICE_NAME, List.of("FollowPrimary"));
+        allow(EnumSet.of(OPERATOR, POOL), PoolServiceGrpc.SERVICE_NAME, List.of("FollowPrimary"));
     }
 
     private Permissions() {}

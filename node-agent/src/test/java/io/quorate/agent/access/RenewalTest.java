@@ -8,6 +8,7 @@ import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.ClientCertificateFile;
 import io.quorate.agent.pki.IdentityException;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.proto.v1.IssuePoolCertificateRequest;
 import io.quorate.proto.v1.RenewCertificateRequest;
 import io.quorate.proto.v1.RevokeAccessRequest;
 import io.quorate.proto.v1.RotateAuthorityRequest;
@@ -88,6 +89,36 @@ class RenewalTest {
                 .isNotEmpty();
 
         assertThatThrownBy(() -> renew(due)).hasMessageContaining("is being replaced");
+    }
+
+    @Test
+    void a_renewal_keeps_the_name_and_the_role_of_a_pool() throws Exception {
+        String due = issue(Caller.Role.POOL, 300, 10);
+
+        assertThat(names(renew(due))).isEqualTo(names(due)).contains("quorate://orders/pool/pool1");
+        assertThatThrownBy(() -> renew(issue(Caller.Role.POOL, 300, -1))).hasMessageEndingWith("access pool1 --pool");
+    }
+
+    @Test
+    void an_operator_obtains_a_pool_certificate_that_is_revoked_with_its_name() throws Exception {
+        String operator = issue(Caller.Role.OPERATOR, 1, 364);
+        String pool = agents.call(N1, operator)
+                .issuePoolCertificate(IssuePoolCertificateRequest.getDefaultInstance())
+                .getFile();
+
+        assertThat(names(pool)).isEqualTo(names(operator).replace("/operator/", "/pool/"));
+        assertThat(renew(pool)).isEmpty();
+        var unused = agents.call(N1, agents.localOperator())
+                .revokeAccess(RevokeAccessRequest.newBuilder()
+                        .setName("pool1")
+                        .setUnlisted(true)
+                        .setRequestedBy("root")
+                        .build());
+        assertThatThrownBy(() -> renew(pool)).hasMessageContaining("revoked").hasMessageEndingWith("--pool");
+    }
+
+    private static String names(String file) throws Exception {
+        return String.valueOf(ClientCertificateFile.certificateOf(file).getSubjectAlternativeNames());
     }
 
     private String issue(Caller.Role role, int daysOld, int daysLeft) throws IdentityException {

@@ -3,11 +3,16 @@ package io.quorate.agent.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grpc.BindableService;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
@@ -126,6 +131,48 @@ class CallerGateTest {
             }
         }
         assertThat(changing).contains("Switchover", "Failover", "RemoveMember", "ChangeSettings", "Join");
+    }
+
+    @Test
+    void a_pool_is_denied_every_method_but_following_and_renewing() throws Exception {
+        server.close();
+        server = ApiServer.start(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                "listen.api",
+                PermissionsTest.SERVICES.stream()
+                        .map(CallerGateTest::acceptingEveryCall)
+                        .toList(),
+                AgentTransport.tls(node(secrets, CLUSTER, "n1"), "n1", true, () -> false));
+        ManagedChannel pool = with(access(secrets, CLUSTER, Role.POOL, "pool1", Duration.ofDays(1)));
+        List<String> allowed = new ArrayList<>();
+
+        for (ServiceDescriptor service : PermissionsTest.SERVICES) {
+            for (MethodDescriptor<?, ?> method : service.getMethods()) {
+                try {
+                    assertThat(call(pool, method)).isTrue();
+                    allowed.add(String.valueOf(method.getBareMethodName()));
+                } catch (StatusRuntimeException e) {
+                    assertThat(e).hasMessageStartingWith("PERMISSION_DENIED: pool1 is a pool: ");
+                }
+            }
+        }
+
+        assertThat(allowed).containsExactlyInAnyOrder("FollowPrimary", "RenewCertificate");
+    }
+
+    private static BindableService acceptingEveryCall(ServiceDescriptor service) {
+        ServerServiceDefinition.Builder definition = ServerServiceDefinition.builder(service);
+        service.getMethods().forEach(method -> accept(definition, method));
+        return definition::build;
+    }
+
+    private static <Q, A> void accept(ServerServiceDefinition.Builder definition, MethodDescriptor<Q, A> method) {
+        definition.addMethod(method, (call, headers) -> {
+            call.sendHeaders(new Metadata());
+            call.sendMessage(method.parseResponse(InputStream.nullInputStream()));
+            call.close(Status.OK, new Metadata());
+            return new ServerCall.Listener<>() {};
+        });
     }
 
     /** Otherwise a user with a viewer certificate could receive the messages between agents and respond to them. */

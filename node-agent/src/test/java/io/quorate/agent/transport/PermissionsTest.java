@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class PermissionsTest {
-    private static final List<ServiceDescriptor> SERVICES = List.of(
+    static final List<ServiceDescriptor> SERVICES = List.of(
             ClusterServiceGrpc.getServiceDescriptor(),
             ScheduleServiceGrpc.getServiceDescriptor(),
             DeclareDownServiceGrpc.getServiceDescriptor(),

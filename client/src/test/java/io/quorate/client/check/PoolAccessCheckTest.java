@@ -1,0 +1,48 @@
+package io.quorate.client.check;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.PoolEntry;
+import io.quorate.proto.v1.PoolList;
+import io.quorate.proto.v1.StatusSource;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class PoolAccessCheckTest {
+    @Test
+    void every_operator_is_named_with_the_commands_that_replace_and_revoke_its_certificate() {
+        assertThat(check(13, pool("web1", "operator"), pool("web2", "pool"), pool("web3", "operator")))
+                .contains(
+                        "WARNING",
+                        "postgres@web1 (web1), postgres@web3 (web3)",
+                        "'quorate-agent access web1-pool --pool'",
+                        "--access web1-pool.pem pgbouncer setup",
+                        "'clusterctl access revoke web3'")
+                .doesNotContain("web2");
+    }
+
+    @Test
+    void there_is_no_warning_during_an_upgrade_on_a_node_or_without_tls() {
+        assertThat(check(12, pool("web1", "operator"))).contains("OK", "postgres@web1");
+        assertThat(check(13, pool("operator", "operator"))).contains("OK", "a node's own certificate");
+        assertThat(check(13, pool("", ""))).contains("OK");
+    }
+
+    private static PoolEntry pool(String certificate, String role) {
+        return PoolEntry.newBuilder()
+                .setName("postgres@" + certificate)
+                .setCertificate(certificate)
+                .setRole(role)
+                .build();
+    }
+
+    private static String check(int format, PoolEntry... pools) {
+        return ClusterChecks.pools(ClusterStatus.newBuilder()
+                        .setSource(StatusSource.STATUS_SOURCE_QUORUM)
+                        .setFormatVersion(format)
+                        .setPools(PoolList.newBuilder().addAllEntries(List.of(pools)))
+                        .build())
+                .toString();
+    }
+}
