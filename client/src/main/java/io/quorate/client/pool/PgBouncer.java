@@ -23,6 +23,7 @@ import java.util.stream.Collectors;
  */
 final class PgBouncer implements Pool {
     private static final String RESUME = "RESUME";
+    private static final String LOGIN_TIMEOUT = "client_login_timeout";
     private static final Duration POLL = Duration.ofMillis(2);
     private static final Duration LOGIN_WAIT = Duration.ofMillis(500);
     /**
@@ -154,9 +155,11 @@ final class PgBouncer implements Pool {
             List<Map<String, String>> stuck = formerConnections(console, primary);
             if (stuck.stream().anyMatch(server -> server.containsKey("id"))) {
                 killClients(console, values(stuck, "ptr"));
+                expireStuckLogins(console, primary);
                 return;
             }
-            for (String database : values(stuck, "database")) {
+            expireStuckLogins(console, primary);
+            for (String database : values(formerConnections(console, primary), "database")) {
                 kill(console, database);
             }
         }
@@ -172,6 +175,46 @@ final class PgBouncer implements Pool {
                 .filter(server -> "1".equals(server.get("close_needed")) && "active".equals(server.get("state")))
                 .filter(server -> following.contains(server.get("database")))
                 .toList();
+    }
+
+    /**
+     * Ends the logins that wait for auth_query on the previous primary, by lowering their timeout for a moment. They would
+     * hang for a minute, and can occupy all the connections that other logins need. KILL_CLIENT does not find such
+     * clients, and KILL can crash PgBouncer while clients log in.
+     */
+    private void expireStuckLogins(PgBouncerConsole console, Endpoint primary)
+            throws IOException, InterruptedException {
+        if (!hasStuckLogin(console, primary)) {
+            return;
+        }
+        String set = "SET " + LOGIN_TIMEOUT + " = ";
+        String restore = console.run("SHOW CONFIG").stream()
+                .filter(row -> LOGIN_TIMEOUT.equals(row.get("key")))
+                .map(row -> set + "'" + row.get("value") + "'")
+                .findFirst()
+                .orElseThrow(() -> new IOException("PgBouncer does not report " + LOGIN_TIMEOUT));
+        ResumeGuard timeoutGuard = ResumeGuard.start(socket, restore, KILL_TIMEOUT);
+        try {
+            console.run(set + "'" + (LOGIN_WAIT.toMillis() / 1000.0) + "'");
+            // PgBouncer checks its timeouts three times a second.
+            long end = System.nanoTime() + LOGIN_WAIT.multipliedBy(3).toNanos();
+            while (hasStuckLogin(console, primary) && end - System.nanoTime() > 0) {
+                Thread.sleep(POLL.multipliedBy(10).toMillis());
+            }
+            console.run(restore);
+        } catch (IOException | InterruptedException e) {
+            timeoutGuard.trigger();
+            throw e;
+        }
+        timeoutGuard.dismiss();
+        log.accept("ended the logins that were stuck on the previous primary");
+    }
+
+    private static boolean hasStuckLogin(PgBouncerConsole console, Endpoint primary) throws IOException {
+        Set<String> servers = values(formerConnections(console, primary), "ptr");
+        return !servers.isEmpty()
+                && console.run("SHOW SOCKETS").stream()
+                        .anyMatch(row -> "cl_login".equals(row.get("state")) && servers.contains(row.get("link")));
     }
 
     private static Set<String> values(List<Map<String, String>> rows, String column) {
