@@ -45,10 +45,14 @@ final class Login {
         }
     }
 
-    private void requirePrimary(Endpoint address) throws SQLException {
+    Connection connect(Endpoint address) throws SQLException {
         String url = "jdbc:postgresql://" + address + "/" + URLEncoder.encode(database, StandardCharsets.UTF_8)
                 + "?socketTimeout=" + TIMEOUT_SECONDS;
-        try (Connection connection = DriverManager.getConnection(url, user, password);
+        return DriverManager.getConnection(url, user, password);
+    }
+
+    private void requirePrimary(Endpoint address) throws SQLException {
+        try (Connection connection = connect(address);
                 Statement statement = connection.createStatement();
                 ResultSet row = statement.executeQuery("SELECT pg_is_in_recovery()")) {
             if (!row.next() || row.getBoolean(1)) {

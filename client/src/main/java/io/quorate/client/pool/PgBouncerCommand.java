@@ -16,6 +16,6 @@ import picocli.CommandLine.Command;
 public final class PgBouncerCommand extends ParentCommand {
     @Override
     public List<Callable<Integer>> subcommands(Invocation invocation) {
-        return List.of(new PgBouncerSetupCommand(invocation));
+        return List.of(new PgBouncerSetupCommand(invocation), new AuthSqlCommand(invocation));
     }
 }

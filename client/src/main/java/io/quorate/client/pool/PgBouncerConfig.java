@@ -1,8 +1,11 @@
 package io.quorate.client.pool;
 
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -14,6 +17,9 @@ final class PgBouncerConfig {
     private static final String PREPARED = "max_prepared_statements";
     private static final Pattern VERSION = Pattern.compile("PgBouncer (\\d{1,4})\\.(\\d{1,4})");
     private static final Pattern PORT = Pattern.compile("(?m)^[ \\t]*listen_port[ \\t]*=[ \\t]*(\\d{1,5})");
+
+    private static final Pattern USER =
+            Pattern.compile("(?md)^[ \\t]*\"((?:[^\"\\n]|\"\")*+)\"[ \\t]+\"((?:[^\"\\n]|\"\")*+)\".*\\n?");
 
     private PgBouncerConfig() {}
 
@@ -84,6 +90,21 @@ final class PgBouncerConfig {
     /** Adds a role to the authentication file, or replaces its password. */
     static String withUser(String users, String name, String password) {
         return withLine(users, Pattern.quote(quoted(name)) + "\\s.*", quoted(name) + " " + quoted(password));
+    }
+
+    static String withoutUser(String users, String name) {
+        return USER.matcher(users).replaceAll(line -> unquoted(line.group(1)).equals(name) ? "" : "$0");
+    }
+
+    /** Returns the passwords in the authentication file by role. */
+    static Map<String, String> passwords(String users) {
+        Map<String, String> passwords = new TreeMap<>();
+        USER.matcher(users).results().forEach(line -> passwords.put(unquoted(line.group(1)), unquoted(line.group(2))));
+        return passwords;
+    }
+
+    private static String unquoted(String bytes) {
+        return new String(bytes.replace("\"\"", "\"").getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
     }
 
     /** Sets a variable in an environment file of systemd. */

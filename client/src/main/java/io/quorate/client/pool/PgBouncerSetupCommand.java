@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -34,6 +35,7 @@ import picocli.CommandLine.Option;
         },
         footer = {
             "  clusterctl --access pool1.pem pgbouncer setup --user app",
+            "  clusterctl --access pool1.pem pgbouncer setup --auth-user shop_auth",
             "  clusterctl pgbouncer setup --user report --database shop --directory ~/pool"
         })
 final class PgBouncerSetupCommand implements Callable<Integer> {
@@ -41,6 +43,7 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
     private static final int OLDEST_VERSION = 18;
     private static final int PREPARED_STATEMENTS_VERSION = 21;
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
+    private static final String AUTH_PASSWORD = "PGBOUNCER_AUTH_PASSWORD";
     private static final String POOL_ROLE_UNSUPPORTED =
             "a pool certificate requires Raft log format " + FormatWait.POOL_ROLE_FORMAT
                     + ": upgrade and start all agents, and end any 'quorate-agent hold-format'. Until then, use a certificate from 'quorate-agent access NAME --renewable'";
@@ -49,6 +52,13 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
 
     @Option(names = "--user", paramLabel = "NAME", description = "Role of the application. Default: app.")
     private String user = "app";
+
+    @Option(
+            names = "--auth-user",
+            paramLabel = "NAME",
+            description =
+                    "Do not store the application's password, but look up its verifier as this role from 'clusterctl pgbouncer auth-sql'. This role's password is read from PGBOUNCER_AUTH_PASSWORD or from the terminal. Removing a stored password restarts PgBouncer.")
+    private @Nullable String authUser;
 
     @Option(
             names = "--database",
@@ -91,6 +101,11 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
                     throw new UsageException("the controller would be unable to renew the certificate in " + file.path()
                             + ": run 'quorate-agent access pool1 --pool' on a node, and pass that file with --access");
                 });
+        if (authUser != null && (!AuthQuery.isUser(authUser) || authUser.equals(user))) {
+            throw new UsageException(
+                    "invalid value \"" + authUser
+                            + "\" for --auth-user: expected the role GROUP_auth from 'clusterctl pgbouncer auth-sql GROUP', which differs from --user");
+        }
         requireOneLine(user, "value \"" + user + "\" for --user");
         try {
             String program =
@@ -103,21 +118,7 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
             Outcome<PrimaryNews> primary = findPrimary(
                     host, certificate.filter(PoolCertificate::isPool).isPresent());
             if (primary instanceof Outcome.Done<PrimaryNews> found) {
-                Endpoint address = Endpoint.parse(found.value().getPrimary().getPostgresAddress());
-                Login login = new Login(user, database == null ? user : database, password());
-                Runnable endWait = invocation.beginWait("PgBouncer has not yet been started and tested with a login");
-                try {
-                    login.test(address, Duration.ZERO);
-                    Optional<String> stored = certificate.isPresent()
-                            ? Optional.of(certificate
-                                    .get()
-                                    .contentFor(
-                                            host.certificate(), found.value().getSupportsPoolRole(), invocation))
-                            : Optional.empty();
-                    install(host, program, settings, address, login, stored);
-                } finally {
-                    endWait.run();
-                }
+                setUp(host, program, settings, found.value(), certificate);
             }
             return invocation.report(primary, done -> ExitCode.OK).number();
         } catch (IOException e) {
@@ -127,15 +128,84 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
         }
     }
 
-    private String password() {
-        String password = invocation.shell().environment().get("PGPASSWORD");
+    /** Holds the checked content of the files. It is not a record, so that no text contains the secrets. */
+    private static final class Content {
+        final String settings;
+        final String users;
+        final Optional<String> certificate;
+
+        Content(String settings, String users, Optional<String> certificate) {
+            this.settings = settings;
+            this.users = users;
+            this.certificate = certificate;
+        }
+    }
+
+    private void setUp(
+            PoolHost host, String program, String settings, PrimaryNews news, Optional<PoolCertificate> given)
+            throws IOException, InterruptedException {
+        Endpoint primary = Endpoint.parse(news.getPrimary().getPostgresAddress());
+        String users = PoolFiles.read(host.users());
+        Map<String, String> stored = PgBouncerConfig.passwords(users);
+        Login login = new Login(user, database == null ? user : database, password(user, "PGPASSWORD"));
+        // A stored password is removed only on request, and a later run stores no new one.
+        Optional<Login> lookup = AuthQuery.user(settings)
+                .filter(name -> authUser != null || !stored.containsKey(user))
+                .map(name -> new Login(
+                        name,
+                        login.database,
+                        Optional.ofNullable(stored.get(name))
+                                .filter(known -> authUser == null)
+                                .orElseGet(() -> password(name, AUTH_PASSWORD))));
+        // After a reload, PgBouncer would reject a role that was removed from its file instead of looking it up.
+        boolean needsRestart = lookup.isPresent() && stored.containsKey(user);
+        Runnable endWait = invocation.beginWait("PgBouncer has not yet been started and tested with a login");
+        try {
+            login.test(primary, Duration.ZERO);
+            if (lookup.isPresent()) {
+                AuthQuery.test(lookup.get(), primary, user);
+                users = PgBouncerConfig.withoutUser(users, user);
+                warnAboutStoredPasswords(stored.keySet(), lookup.get().user);
+            }
+            if (needsRestart) {
+                host.requireRestartable(PgBouncerConfig.port(settings).orElse(DEFAULT_PORT));
+            }
+            Login kept = lookup.orElse(login);
+            Optional<String> certificate = given.isPresent()
+                    ? Optional.of(given.get().contentFor(host.certificate(), news.getSupportsPoolRole(), invocation))
+                    : Optional.empty();
+            install(
+                    host,
+                    program,
+                    new Content(settings, PgBouncerConfig.withUser(users, kept.user, kept.password), certificate),
+                    primary,
+                    login,
+                    needsRestart);
+        } finally {
+            endWait.run();
+        }
+    }
+
+    private void warnAboutStoredPasswords(Set<String> roles, String lookupRole) {
+        List<String> others = roles.stream()
+                .filter(role -> !role.equals(user) && !role.equals(lookupRole))
+                .toList();
+        if (!others.isEmpty()) {
+            invocation.progress(
+                    "clusterctl: warning: userlist.txt still has the passwords of " + String.join(", ", others)
+                            + ": to remove one, run this command with --auth-user and that role as --user");
+        }
+    }
+
+    private String password(String role, String variable) {
+        String password = invocation.shell().environment().get(variable);
         Console console = invocation.shell().terminal().stdin() ? System.console() : null;
         if (password == null && console != null) {
-            char[] typed = console.readPassword("Password for role %s: ", user);
+            char[] typed = console.readPassword("Password for role %s: ", role);
             password = typed == null ? null : new String(typed);
         }
         if (password == null) {
-            throw new UsageException("the password of role \"" + user + "\" is missing: set PGPASSWORD");
+            throw new UsageException("the password of role \"" + role + "\" is missing: set " + variable);
         }
         requireOneLine(password, "password");
         return password;
@@ -162,6 +232,9 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
                                 + " already defines databases, and was left unchanged: rename it and run this command again, or see \"Use an existing PgBouncer\" in the manual");
             }
             settings = PgBouncerConfig.initial(DEFAULT_PORT, host.sockets(), host.users(), host.databases());
+        }
+        if (authUser != null) {
+            settings = AuthQuery.enable(settings, authUser);
         }
         if (port != null) {
             settings = PgBouncerConfig.withPort(settings, port);
@@ -202,19 +275,19 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
     }
 
     private void install(
-            PoolHost host, String program, String settings, Endpoint primary, Login login, Optional<String> certificate)
+            PoolHost host, String program, Content content, Endpoint primary, Login login, boolean needsRestart)
             throws IOException, InterruptedException {
         PoolFiles files = host.files();
         String before = PoolFiles.read(host.settings());
-        String users = PgBouncerConfig.withUser(PoolFiles.read(host.users()), login.user, login.password);
+        String settings = content.settings;
         String databases = DatabasesText.pointedAt(PoolFiles.read(host.databases()), primary);
         files.createDirectory(host.configuration());
         files.createDirectory(host.state());
         if (!before.isEmpty() && !PgBouncerConfig.isOwn(before)) {
             files.write(Path.of(host.settings() + ".before-quorate"), before);
         }
-        String access = installCertificate(host, certificate);
-        files.write(host.users(), users);
+        String access = installCertificate(host, content.certificate);
+        files.write(host.users(), content.users);
         files.write(host.databases(), databases);
         files.write(host.settings(), settings);
 
@@ -226,7 +299,7 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
                     || !PgBouncerConfig.port(before).equals(PgBouncerConfig.port(settings));
             host.startServices(
                     Map.of("CLUSTERCTL_ACCESS", access, "CLUSTERCTL_ENDPOINTS", endpoints, "SETUP_OPTIONS", socket),
-                    isNew,
+                    isNew || needsRestart,
                     login,
                     pool);
             printResult(pool, login, List.of());

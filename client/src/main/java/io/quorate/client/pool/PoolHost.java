@@ -98,9 +98,9 @@ record PoolHost(boolean usesServices, Path configuration, Path state, Path socke
     /**
      * Enables and starts both services, and tests a login.
      *
-     * @param isNew true if PgBouncer serves no clients yet, and must be restarted for its new addresses
+     * @param needsRestart true if a reload would not apply the changes
      */
-    void startServices(Map<String, String> variables, boolean isNew, Login login, Endpoint pool)
+    void startServices(Map<String, String> variables, boolean needsRestart, Login login, Endpoint pool)
             throws IOException, InterruptedException {
         String environment = PoolFiles.read(ENVIRONMENT);
         for (Map.Entry<String, String> variable : new TreeMap<>(variables).entrySet()) {
@@ -113,7 +113,7 @@ record PoolHost(boolean usesServices, Path configuration, Path state, Path socke
                         .resolve("quorate.conf"),
                 "[Service]\nRestart=on-failure\n");
         run("systemctl", "enable", "pgbouncer", CONTROLLER);
-        run("systemctl", isNew ? "restart" : "reload-or-restart", "pgbouncer");
+        run("systemctl", needsRestart ? "restart" : "reload-or-restart", "pgbouncer");
         restartController();
         login.test(pool, START_TIMEOUT);
     }
@@ -134,9 +134,17 @@ record PoolHost(boolean usesServices, Path configuration, Path state, Path socke
         }
     }
 
+    /** Fails if the user runs PgBouncer, because only a service can be restarted from here. */
+    void requireRestartable(int port) throws IOException {
+        if (!usesServices && runInConsole(socket(port), "SHOW VERSION")) {
+            throw new IOException(
+                    "a running PgBouncer cannot replace a stored password with auth_query: stop PgBouncer, and run this command again");
+        }
+    }
+
     /** Tests a login through the PgBouncer that runs in the directory, or else through one that runs only for this test. */
     void tryPgBouncer(String program, Login login, Endpoint pool) throws IOException, InterruptedException {
-        if (reload(socket(pool.port()))) {
+        if (runInConsole(socket(pool.port()), "RELOAD")) {
             login.test(pool, START_TIMEOUT);
             return;
         }
@@ -147,7 +155,7 @@ record PoolHost(boolean usesServices, Path configuration, Path state, Path socke
                 .start();
         try {
             login.test(pool, START_TIMEOUT);
-            if (!reload(socket(pool.port()))) {
+            if (!runInConsole(socket(pool.port()), "RELOAD")) {
                 throw new IOException("another program listens on port " + pool.port());
             }
         } catch (IOException e) {
@@ -161,9 +169,9 @@ record PoolHost(boolean usesServices, Path configuration, Path state, Path socke
     }
 
     /** Returns false if PgBouncer is not running. */
-    private static boolean reload(Path socket) throws ConsoleRefusal {
+    private static boolean runInConsole(Path socket, String command) throws ConsoleRefusal {
         try (PgBouncerConsole console = PgBouncerConsole.open(socket)) {
-            console.run("RELOAD");
+            console.run(command);
             return true;
         } catch (ConsoleRefusal e) {
             throw e;

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Map;
 import java.util.Random;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -58,5 +59,24 @@ class PgBouncerConfigTest {
         assertThat(secret).hasContent("secret");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(link)))
                 .isEqualTo("rw-------");
+    }
+
+    @Test
+    void removing_a_role_keeps_the_other_lines() {
+        String others = ";\"a\" \"x\"\r\n" + PgBouncerConfig.withUser("", "a\"", "\u00c5\"$1");
+        String users = "\"a\"\t\"y\" \"\"\r\n" + others;
+
+        assertThat(PgBouncerConfig.passwords(users)).isEqualTo(Map.of("a", "y", "a\"", "\u00c5\"$1"));
+        assertThat(PgBouncerConfig.withoutUser(users, "a")).isEqualTo(others);
+    }
+
+    @Test
+    void auth_query_is_enabled_once_and_replaces_no_other_lookup() throws IOException {
+        String settings = AuthQuery.enable("[pgbouncer]\n;auth_user = x\n", "shop_auth");
+
+        assertThat(AuthQuery.user(settings)).contains("shop_auth");
+        assertThat(AuthQuery.enable(settings, "shop_auth")).isEqualTo(settings);
+        assertThat(AuthQuery.user("[pgbouncer]\nauth_user = own\n")).isEmpty();
+        assertThatThrownBy(() -> AuthQuery.enable(settings, "blog_auth")).hasMessageContaining("another auth_user");
     }
 }

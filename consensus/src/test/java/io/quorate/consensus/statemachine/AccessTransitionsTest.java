@@ -33,6 +33,16 @@ class AccessTransitionsTest {
             .build();
 
     @Test
+    void a_pool_certificate_is_listed_only_when_no_agent_would_store_it_as_an_operators() {
+        RecordCertificate pool = new RecordCertificate(new ClientCertificate("1", "web", false, 1, 2, "ca", true), 1);
+        state = state.change().formatVersion(12).build();
+        assertThat(rejection(pool)).isPresent();
+
+        state = state.change().formatVersion(13).build();
+        accept(pool);
+    }
+
+    @Test
     void revoking_a_name_covers_unlisted_certificates_but_not_later_ones() {
         accept(new RevokeAccess(ALICE));
         accept(new RevokeAccess(ALICE));

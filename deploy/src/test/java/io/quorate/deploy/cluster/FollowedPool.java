@@ -1,6 +1,7 @@
 package io.quorate.deploy.cluster;
 
 import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.consensus.ports.FreePorts;
 import java.io.IOException;
@@ -22,6 +23,7 @@ import java.util.Map;
  */
 final class FollowedPool implements AutoCloseable {
     static final Duration SOON = Duration.ofSeconds(40);
+    static final String AUTH_PASSWORD = "lookup-password";
 
     /** With explicit JVM options, as in its systemd unit, the program writes no class data archive. */
     static final Map<String, String> SERVICE_ENVIRONMENT = Map.of(
@@ -48,7 +50,7 @@ final class FollowedPool implements AutoCloseable {
     private final LocalCluster cluster;
     private final Path folder;
     final Path home;
-    private final int port = FreePorts.next();
+    final int port = FreePorts.next();
     final String password;
     private final Deque<ExternalProgram> started = new ArrayDeque<>();
     private final Runnable onExit = this::stopPrograms;
@@ -80,21 +82,60 @@ final class FollowedPool implements AutoCloseable {
     }
 
     /** Runs {@code clusterctl pgbouncer setup} for this pool's directory and port. */
-    ProgramRun setUp(String certificate, String user, String itsPassword) throws IOException {
+    ProgramRun setUp(String certificate, String user, String itsPassword, String... options) throws IOException {
         Map<String, String> environment = new HashMap<>(SERVICE_ENVIRONMENT);
         environment.put("PGPASSWORD", itsPassword);
-        return ProgramRun.of(
-                environment,
+        environment.put("PGBOUNCER_AUTH_PASSWORD", AUTH_PASSWORD);
+        List<String> command = new ArrayList<>(List.of(
+                cluster.directory.resolve("dist/bin/clusterctl").toString(),
+                "--access=" + Files.writeString(folder.resolve("pool1.pem"), certificate),
+                "pgbouncer",
+                "setup",
+                "--database=app",
+                "--user=" + user,
+                "--port=" + port,
+                "--directory=" + home));
+        command.addAll(List.of(options));
+        return ProgramRun.of(environment, SOON, ServerAccount.command(command));
+    }
+
+    /** Returns the content of a new file from {@code quorate-agent access --pool}. */
+    String newCertificate(String name) throws IOException {
+        Path file = ServerAccount.newDirectory(folder).resolve(name + ".pem");
+        ProgramRun run = ProgramRun.of(
+                SERVICE_ENVIRONMENT,
                 SOON,
                 ServerAccount.command(List.of(
-                        cluster.directory.resolve("dist/bin/clusterctl").toString(),
-                        "--access=" + Files.writeString(folder.resolve("pool1.pem"), certificate),
-                        "pgbouncer",
-                        "setup",
-                        "--database=app",
-                        "--user=" + user,
-                        "--port=" + port,
-                        "--directory=" + home)));
+                        cluster.directory.resolve("dist/bin/quorate-agent").toString(),
+                        "access",
+                        name,
+                        "--pool",
+                        "--config=" + cluster.node("n1").resolve("quorate-agent.yaml"),
+                        "--file=" + file)));
+        assertThat(run.output()).contains(name + " is a pool").doesNotContain("could not test");
+        return Files.readString(file);
+    }
+
+    /** Runs the script of {@code clusterctl pgbouncer auth-sql} in the database app, and adds a role to the group. */
+    void createLookup(String group, String member) {
+        cluster.succeed(
+                "psql",
+                cluster.status().primary().orElseThrow(),
+                "-d",
+                "app",
+                "-c",
+                cluster.succeed("clusterctl", "pgbouncer", "auth-sql", group).stdout() + "GRANT " + group + " TO "
+                        + member + "; ALTER ROLE " + group + "_auth PASSWORD '" + AUTH_PASSWORD + "'");
+    }
+
+    /** Starts PgBouncer with the files that are in the pool's directory. */
+    ExternalProgram startConfigured(Path program, ExternalProgram follower) throws IOException {
+        ExternalProgram pgBouncer = start(
+                ServerAccount.command(List.of(
+                        program.toString(), home.resolve("pgbouncer.ini").toString())),
+                Map.of());
+        awaitOutput(follower, "PgBouncer now points to");
+        return pgBouncer;
     }
 
     /** Starts PgBouncer once the follower has written the database file, and waits until the follower controls it. */
@@ -104,11 +145,7 @@ final class FollowedPool implements AutoCloseable {
         Path settings = Files.writeString(home.resolve("pgbouncer.ini"), SETTINGS.formatted(port, home));
         Files.setOwner(users, Files.getOwner(home));
         Files.setOwner(settings, Files.getOwner(home));
-        ExternalProgram pgBouncer = start(
-                ServerAccount.command(List.of(ExternalProgram.find("pgbouncer").toString(), settings.toString())),
-                Map.of());
-        awaitOutput(follower, "PgBouncer now points to");
-        return pgBouncer;
+        return startConfigured(ExternalProgram.find("pgbouncer"), follower);
     }
 
     /** Starts pgbench. SIGALRM stops it as if its time limit had expired. */

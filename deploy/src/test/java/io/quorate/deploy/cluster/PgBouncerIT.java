@@ -38,6 +38,38 @@ class PgBouncerIT {
         switchOverUnderPgbench(incident.cluster(), Integer.getInteger("pool.switchovers", 100));
     }
 
+    @Test
+    @Tag("slow")
+    void a_pool_certificate_and_auth_query_survive_ten_switchovers_and_a_failover(Incident incident)
+            throws IOException, SQLException {
+        LocalCluster cluster = incident.cluster();
+        try (FollowedPool pool = new FollowedPool(cluster)) {
+            pool.createLookup("shop", "app");
+            pool.setUp(pool.newCertificate("web1"), "app", pool.password, "--auth-user=shop_auth")
+                    .checkedOutput();
+            ExternalProgram follower = pool.startFollower();
+            pool.startConfigured(ExternalProgram.fromDebian13("routes").resolve("bin/pgbouncer"), follower);
+            switchOverUnderPgbench(cluster, pool, follower, 10);
+            assertThat(ask(cluster, "status").stdout()).contains("web1 (pool)");
+
+            cluster.awaitHealthy(Incident.STREAMS);
+            String lost = cluster.status().primary().orElseThrow();
+            pool.awaitServer(lost);
+            cluster.succeed("freeze", lost, "host");
+            try {
+                // This login waits for auth_query on the lost host. PgBouncer alone would end it after 60 seconds.
+                assertThat(pool.startPgbench("-n", "-t", "1").awaitExitCode(FollowedPool.SOON))
+                        .isNotZero();
+                pool.awaitOutput(follower, "ended the logins that were stuck");
+                assertThat(pool.startPgbench("-n", "-t", "1").awaitExitCode(FollowedPool.SOON))
+                        .as(pool.describe())
+                        .isZero();
+            } finally {
+                cluster.succeed("thaw", lost);
+            }
+        }
+    }
+
     /**
      * Runs switchovers under two pgbench loads. One keeps its connections, and the other opens a new connection for
      * each transaction.
@@ -46,28 +78,33 @@ class PgBouncerIT {
         try (FollowedPool pool = new FollowedPool(cluster)) {
             ExternalProgram follower = pool.startFollower();
             pool.startPgBouncer(follower);
-            assertThat(pool.startPgbench("-i", "-q").awaitExitCode(FollowedPool.SOON))
+            switchOverUnderPgbench(cluster, pool, follower, switchovers);
+        }
+    }
+
+    private static void switchOverUnderPgbench(
+            LocalCluster cluster, FollowedPool pool, ExternalProgram follower, int switchovers)
+            throws IOException, SQLException {
+        assertThat(pool.startPgbench("-i", "-q").awaitExitCode(FollowedPool.SOON))
+                .as(pool.describe())
+                .isZero();
+        List<ExternalProgram> loads = List.of(
+                pool.startPgbench("-n", "-T", "7200", "-c", "4", "-R", "40"),
+                pool.startPgbench("-n", "-T", "7200", "-c", "2", "-R", "5", "-C"));
+        List<String> failed = switchOver(cluster, pool, switchovers);
+        awaitTransactions(pool);
+        long acknowledged = 0;
+        for (ExternalProgram load : loads) {
+            load.signal("ALRM");
+            assertThat(load.awaitExitCode(FollowedPool.SOON))
                     .as(pool.describe())
                     .isZero();
-            List<ExternalProgram> loads = List.of(
-                    pool.startPgbench("-n", "-T", "7200", "-c", "4", "-R", "40"),
-                    pool.startPgbench("-n", "-T", "7200", "-c", "2", "-R", "5", "-C"));
-            List<String> failed = switchOver(cluster, pool, switchovers);
-            awaitTransactions(pool);
-            long acknowledged = 0;
-            for (ExternalProgram load : loads) {
-                load.signal("ALRM");
-                assertThat(load.awaitExitCode(FollowedPool.SOON))
-                        .as(pool.describe())
-                        .isZero();
-                assertThat(load.describe()).doesNotContain("error", "abort");
-                acknowledged +=
-                        numbers(load, "actually processed: ([0-9]+)").get(0).longValue();
-            }
-            assertThat(history(pool)).isEqualTo(acknowledged);
-            reportPauses(numbers(follower, "resumed PgBouncer after ([0-9]+) ms"), switchovers, acknowledged);
-            assertThat(failed).as("switchovers that failed").isEmpty();
+            assertThat(load.describe()).doesNotContain("error", "abort");
+            acknowledged += numbers(load, "actually processed: ([0-9]+)").get(0).longValue();
         }
+        assertThat(history(pool)).isEqualTo(acknowledged);
+        reportPauses(numbers(follower, "resumed PgBouncer after ([0-9]+) ms"), switchovers, acknowledged);
+        assertThat(failed).as("switchovers that failed").isEmpty();
     }
 
     /**

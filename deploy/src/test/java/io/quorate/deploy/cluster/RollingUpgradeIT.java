@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RollingUpgradeIT {
     private static final String LATEST_RELEASE = "65bcf0be";
     private static final String RELEASE_WITHOUT_FAILOVER_SLOTS = "136a7c00";
+    private static final String RELEASE_WITHOUT_POOL_ROLE = "65bcf0be";
     private static final String FIRST_RELEASE = "e4f5f91";
     private static final String RELEASE_WITH_BACKUPS = "d5d084c2";
     private static final Duration AGENT_TIMEOUT = Duration.ofSeconds(60);
@@ -45,6 +47,28 @@ class RollingUpgradeIT {
                 assertSessions(cluster, load, 2);
                 upgrade.report("agents of the latest release replaced", load, Duration.ZERO);
             }
+        }
+    }
+
+    @Tag("slow")
+    @Test
+    void agents_without_the_pool_role_reject_its_certificates() throws IOException {
+        try (LocalCluster cluster =
+                        LocalCluster.createWith(ReleasedPrograms.build(RELEASE_WITHOUT_POOL_ROLE, folder), 3);
+                FollowedPool pool = new FollowedPool(cluster)) {
+            cluster.install(UnpackedPrograms.ofThisRun().programs());
+            replaceAgent(cluster, "n1");
+            String certificate = pool.newCertificate("pool1");
+
+            ProgramRun pause = cluster.run(
+                    "clusterctl",
+                    "--access=" + Files.writeString(pool.home.resolve("pool1.pem"), certificate),
+                    "--endpoints=127.0.0.1:" + cluster.apiPort("n2"),
+                    "pause");
+
+            assertThat(pause.stderr()).contains("does not identify a Quorate node or user");
+            assertThat(pool.setUp(certificate, "app", pool.password).output())
+                    .contains("exit code 1", "requires Raft log format 13");
         }
     }
 

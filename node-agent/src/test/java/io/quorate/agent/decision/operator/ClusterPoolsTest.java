@@ -76,6 +76,17 @@ class ClusterPoolsTest {
                 .contains(pools);
     }
 
+    @Test
+    void the_limit_does_not_hide_an_operator_behind_working_pools() {
+        Entry operator = pool("web", 0, PoolState.UNKNOWN);
+        Stream<Entry> others =
+                IntStream.range(0, 200).mapToObj(i -> new Entry("app", i, PoolState.OK, 1, "app", "pool"));
+
+        assertThat(ConnectedPools.of(Stream.concat(others, Stream.of(operator)), 0)
+                        .entries())
+                .contains(operator);
+    }
+
     private TestCluster report(String node, Stream<Entry> pools) {
         return cluster.reports(
                 StatusBuilder.standby(node, "node-a").remarks(Remarks.NONE.withPools(ConnectedPools.of(pools, 0))));
