@@ -29,6 +29,7 @@ import java.util.stream.Stream;
  */
 final class RunAsOwner {
     static final String DEFAULT_USER = "postgres";
+    private static final int COMMAND_NOT_FOUND = 127;
     private static final String USER = "unix:uid";
     private static final Path SELF = Path.of("/proc/self");
 
@@ -158,7 +159,11 @@ final class RunAsOwner {
                         .toString()));
         command.addAll(arguments);
         try {
-            return Optional.of(new ProcessBuilder(command).inheritIO().start().waitFor());
+            int exitCode = SeparateSession.run(command, arguments.contains("-"));
+            if (exitCode == COMMAND_NOT_FOUND) {
+                throw new IOException("setpriv or the launcher was not found");
+            }
+            return Optional.of(exitCode);
         } catch (IOException e) {
             err.println("run this command as user " + user + " (" + e.getMessage() + ")");
             return Optional.of(AgentExit.PRECONDITION.code());

@@ -94,7 +94,9 @@ record NextSteps(ServerContext context, OwnConfiguration own, ParameterValues va
     }
 
     private String asOwner() throws IOException {
-        return "runuser -u " + shellQuote(Files.getOwner(context.files().data()).getName()) + " -- ";
+        // runuser alone would leave root's controlling terminal to that user.
+        return "setsid -w runuser -u "
+                + shellQuote(Files.getOwner(context.files().data()).getName()) + " -- ";
     }
 
     private static String quoted(Path path) {

@@ -1,5 +1,6 @@
 package io.quorate.agent.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -7,6 +8,7 @@ import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.ConfigFile;
 import io.quorate.agent.service.AgentLock;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -165,5 +167,48 @@ class RunAsOwnerTest {
                 peers: [{name: node-a, raft: "127.0.0.1:1", api: "127.0.0.1:2", postgres: "127.0.0.1:3"}]
                 postgres: {data: %1$s/data, binaries: /srv/bin}
                 """.formatted(folder));
+    }
+
+    @Test
+    void the_owner_gets_the_typed_input_but_not_the_terminal() throws Exception {
+        Process terminal = inTerminal("""
+                echo "controlling terminal $(cut -d' ' -f7 /proc/$$/stat)."
+                ls -l /proc/$$/fd
+                printf 'read %s\\033\\n' "$(cat)" >&2
+                exit 5
+                """);
+        try (OutputStream keyboard = terminal.getOutputStream()) {
+            keyboard.write("token\n\4".getBytes(UTF_8));
+            keyboard.flush();
+            assertThat(new String(terminal.getInputStream().readAllBytes(), UTF_8))
+                    .contains("controlling terminal 0.", "read token")
+                    .doesNotContain("/dev/pts", "\33");
+        }
+        assertThat(terminal.waitFor()).isEqualTo(5);
+    }
+
+    @Test
+    void ctrl_c_stops_the_command() throws Exception {
+        Process terminal = inTerminal("echo $$; exec sleep 30");
+        long pid = Long.parseLong(terminal.inputReader(UTF_8).readLine());
+        try (OutputStream keyboard = terminal.getOutputStream()) {
+            keyboard.write(3);
+            keyboard.flush();
+            assertThat(terminal.waitFor()).isEqualTo(130);
+        }
+        assertThat(ProcessHandle.of(pid)).isEmpty();
+    }
+
+    /** Runs {@code join} as root in a new pseudo-terminal, with the script as the owner's launcher. */
+    private Process inTerminal(String script) throws IOException {
+        Files.writeString(folder.resolve("bin/quorate-agent"), "#!/bin/sh\n" + script);
+        Files.setAttribute(Files.createDirectory(folder.resolve("etc")), "unix:uid", UNPRIVILEGED_ID);
+        String command =
+                "exec env --default-signal=INT %1$s/bin/java -XX:TieredStopAtLevel=1 -Dquorate.home=%2$s io.quorate.agent.AgentMain join --config %2$s/etc/agent.yaml -"
+                        .formatted(System.getProperty("java.home"), folder);
+        ProcessBuilder builder = new ProcessBuilder("script", "-qec", command, "/dev/null");
+        builder.environment().put("CLASSPATH", System.getProperty("java.class.path"));
+        builder.environment().remove("JAVA_TOOL_OPTIONS");
+        return builder.start();
     }
 }
