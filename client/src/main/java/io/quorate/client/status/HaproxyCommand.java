@@ -8,7 +8,9 @@ import io.quorate.client.invocation.UsageException;
 import io.quorate.client.output.JsonText;
 import io.quorate.proto.v1.ClusterStatus;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -38,6 +40,25 @@ public final class HaproxyCommand implements Callable<Integer> {
             description = "Address on which HAProxy accepts clients of the standbys. Default: 127.0.0.1:5001.")
     private String standbys = "127.0.0.1:5001";
 
+    @Option(
+            names = "--fallback-to-primary",
+            description = "Send clients of the standbys to the primary while no standby is within the lag limit.")
+    private boolean fallsBackToPrimary;
+
+    @Option(
+            names = "--max-lag",
+            paramLabel = "SIZE",
+            description =
+                    "Send no new client to a standby with more lag. Default: use a standby with more than 16MB only as a last resort.")
+    private @Nullable String maxLag;
+
+    @Option(
+            names = "--dns",
+            paramLabel = "auto|on|off",
+            description =
+                    "Whether HAProxy follows the host names in DNS. Default: auto, for the names that this host finds there.")
+    private String dns = "auto";
+
     public HaproxyCommand(Invocation invocation) {
         this.invocation = invocation;
     }
@@ -48,6 +69,12 @@ public final class HaproxyCommand implements Callable<Integer> {
         if (address("--primary", primary).equals(address("--standbys", standbys))) {
             throw new UsageException("invalid value \"" + standbys
                     + "\" for --standbys: expected an address other than that of --primary");
+        }
+        if (maxLag != null && !maxLag.matches("[0-9]{1,18}([kMGT]?B)?")) {
+            throw new UsageException("invalid value \"" + maxLag + "\" for --max-lag: expected a size such as 16MB");
+        }
+        if (!dns.matches("auto|on|off")) {
+            throw new UsageException("invalid value \"" + dns + "\" for --dns: expected auto, on or off");
         }
         try (ClusterClient client = invocation.connect()) {
             return invocation
@@ -68,7 +95,11 @@ public final class HaproxyCommand implements Callable<Integer> {
         if (!UriCommand.knowsNodes(status, invocation)) {
             return ExitCode.NO_QUORUM;
         }
-        HaproxyText haproxy = new HaproxyText(status);
+        HaproxyText haproxy = new HaproxyText(status, host -> switch (dns) {
+            case "auto" -> DnsName.find(host);
+            case "on" -> Optional.of(new DnsName(host, false));
+            default -> Optional.empty();
+        });
         if (!haproxy.closedNodes().isEmpty()) {
             invocation.progress(
                     "clusterctl: refused: HAProxy would be unable to reach the health checks of "
@@ -81,7 +112,13 @@ public final class HaproxyCommand implements Callable<Integer> {
                         node -> invocation.progress(
                                 "clusterctl: warning: " + node
                                         + " does not respond, so the configuration assumes that it has the same HTTP port as the others"));
-        String text = haproxy.text(primary, standbys);
+        if (!dns.equals("off") && !haproxy.fixedNames().isEmpty()) {
+            invocation.progress(
+                    "clusterctl: warning: HAProxy will resolve " + String.join(", ", haproxy.fixedNames())
+                            + " only at its start, because it can follow only the PostgreSQL hosts that are found in DNS: reload it when these addresses change");
+        }
+        String text =
+                haproxy.text(primary, standbys, new HaproxyText.Reads(Optional.ofNullable(maxLag), fallsBackToPrimary));
         invocation.result(
                 () -> JsonText.of(json -> json.object(fields -> fields.field("configuration", text))), () -> text);
         return ExitCode.OK;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberKind;
 import io.quorate.proto.v1.MemberStatus;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class HaproxyTextTest {
@@ -17,7 +18,8 @@ class HaproxyTextTest {
         node("n3", "");
         node("n4", "").getMemberBuilder().setKind(MemberKind.MEMBER_KIND_WITNESS);
 
-        assertThat(new HaproxyText(status.build()).closedNodes()).containsExactly("n2", "n3");
+        assertThat(new HaproxyText(status.build(), host -> Optional.empty()).closedNodes())
+                .containsExactly("n2", "n3");
     }
 
     @Test
@@ -25,15 +27,43 @@ class HaproxyTextTest {
         node("n1", "").setReachable(false);
         node("n2", "https://admin2:8010");
 
-        HaproxyText haproxy = new HaproxyText(status.build());
+        HaproxyText haproxy = new HaproxyText(status.build(), host -> Optional.empty());
 
         assertThat(haproxy.closedNodes()).isEmpty();
         assertThat(haproxy.assumedNodes()).containsExactly("n1");
-        assertThat(haproxy.text("a:1", "a:2"))
+        assertThat(haproxy.text("a:1", "a:2", new HaproxyText.Reads(Optional.empty(), false)))
                 .contains(
                         "server n1 n1:5432 agent-port 8010 ",
                         "server n1 n1:8010 check-ssl",
                         "server n2 n2:5432 agent-addr admin2 agent-port 8010 ");
+    }
+
+    @Test
+    void only_names_in_dns_are_followed_and_the_others_are_reported() {
+        node("n1", "http://n1:8008");
+        node("n2", "http://n2:8008");
+        node("10.0.0.3", "http://10.0.0.3:8008");
+        HaproxyText haproxy = new HaproxyText(
+                status.build(),
+                host -> host.equals("n2") ? Optional.empty() : Optional.of(new DnsName(host + ".test", false)));
+
+        assertThat(haproxy.fixedNames()).containsExactly("n2");
+        assertThat(haproxy.text("a:1", "a:2", new HaproxyText.Reads(Optional.empty(), false)))
+                .contains(
+                        "n1.test:5432 resolvers dns",
+                        "n1.test:8008 resolvers dns",
+                        "n2:5432 agent-port",
+                        "10.0.0.3:5432 agent-port");
+    }
+
+    @Test
+    void haproxy_drops_root_notices_lost_hosts_and_obeys_the_options_for_reads() {
+        node("n1", "http://n1:8008");
+
+        assertThat(new HaproxyText(status.build(), host -> Optional.empty())
+                        .text("a:1", "a:2", new HaproxyText.Reads(Optional.of("1GB"), true)))
+                .contains("user haproxy", "srvtcpka-idle", "tcp-ut", "delayed=false&drain=1GB", "use_backend primary")
+                .doesNotContain("resolvers", "use-server n1 if { nbsrv");
     }
 
     private MemberStatus.Builder node(String name, String url) {

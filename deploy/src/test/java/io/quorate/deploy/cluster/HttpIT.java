@@ -205,7 +205,8 @@ class HttpIT {
                         "clusterctl", "haproxy", "--primary=127.0.0.1:" + writes, "--standbys=127.0.0.1:" + reads)
                 .stdout();
         return Files.writeString(
-                directory.resolve("haproxy.cfg"), text.replace("/etc/haproxy", cluster.directory + "/secrets"));
+                directory.resolve("haproxy.cfg"),
+                Routes.withoutHaproxyUser(text).replace("/etc/haproxy", cluster.directory + "/secrets"));
     }
 
     /**

@@ -72,9 +72,17 @@ final class Routes implements AutoCloseable {
     /** Starts HAProxy with the configuration that the function returns for its address. */
     String haproxy(UnaryOperator<String> configuration) throws IOException {
         int port = FreePorts.next();
-        Path file = Files.writeString(folder.resolve(port + ".cfg"), configuration.apply("127.0.0.1:" + port) + "\n");
+        Path file = Files.writeString(
+                folder.resolve(port + ".cfg"), withoutHaproxyUser(configuration.apply("127.0.0.1:" + port)) + "\n");
         start(List.of(programs.resolve("haproxy").toString(), "-db", "-f", file.toString()), Map.of());
         return "127.0.0.1:" + port;
+    }
+
+    /** Replaces the account of the package, which may not be installed. Only root can switch to another one. */
+    static String withoutHaproxyUser(String configuration) {
+        return configuration.replace(
+                "user haproxy\n    group haproxy",
+                "root".equals(System.getProperty("user.name")) ? "uid 65534\n    gid 65534" : "");
     }
 
     /** Starts keepalived on every node with the shipped files, in which only the variables at the top are changed. */

@@ -72,8 +72,18 @@ final class HealthChecks {
 
     private HealthChecks() {}
 
+    /** Returns true for a standby whose lag is unknown or above the query's limit for new connections. */
+    static boolean isDrained(NodeSnapshot snapshot, Query query) {
+        return snapshot.isStandby()
+                && query.drainLag()
+                        .filter(limit -> !isWithin(limit, lag(snapshot, false)))
+                        .isPresent();
+    }
+
     private static boolean isReplica(NodeSnapshot snapshot, Query query) {
         return snapshot.isLoadBalancedStandby()
+                && (!query.excludesDelayed()
+                        || snapshot.status().flatMap(NodeStatus::replayDelay).isEmpty())
                 && (!query.wantsStreaming() || snapshot.isStreaming())
                 && query.maxLag()
                         .map(maxLag -> isWithin(maxLag, lag(snapshot, false)))

@@ -72,7 +72,7 @@ public final class HttpRouter {
             NodeSnapshot snapshot = snapshots.get();
             HttpAnswer answer = read(target, false, () -> snapshot);
             return switch (answer.code()) {
-                case HttpAnswer.OK -> "up ready";
+                case HttpAnswer.OK -> isDrained(target, snapshot) ? "up drain" : "up ready";
                 case HttpAnswer.UNAVAILABLE -> snapshot.isSettled() ? "down" : "#not known";
                 default -> "fail #" + answer.text().strip();
             };
@@ -80,6 +80,11 @@ public final class HttpRouter {
             LOG.atError().setCause(bug).addKeyValue("path", target).log("could not process an agent-check request");
             return "#internal error in Quorate";
         }
+    }
+
+    private boolean isDrained(String target, NodeSnapshot snapshot) {
+        QueryStringDecoder request = new QueryStringDecoder(target);
+        return checks.containsKey(request.path()) && HealthChecks.isDrained(snapshot, new Query(request.parameters()));
     }
 
     private HttpAnswer read(String target, boolean isTextWanted, Supplier<NodeSnapshot> from) {

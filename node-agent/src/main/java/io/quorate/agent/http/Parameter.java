@@ -2,13 +2,19 @@ package io.quorate.agent.http;
 
 import java.util.regex.Pattern;
 
-/** The query parameters of the health checks. The names are those of Patroni. */
+/** The query parameters of the health checks. Those that Patroni has too have the same names. */
 enum Parameter {
     LAG(
             "lag",
             "[0-9]{1,18} ?(B|kB|MB|GB|TB)?",
             "a number of bytes with an optional unit (B, kB, MB, GB, TB), such as 16MB",
             "The maximum replication lag of a standby."),
+    DRAIN(
+            "drain",
+            LAG.pattern.pattern(),
+            LAG.allowed,
+            "In an agent check, the lag above which a standby gets no new connections but keeps its sessions."),
+    DELAYED("delayed", "false", "false", "Pass only if the standby has no recovery_min_apply_delay."),
     REPLICATION_STATE("replication_state", "streaming", "streaming", "Pass only if the standby is streaming."),
     MODE(
             "mode",

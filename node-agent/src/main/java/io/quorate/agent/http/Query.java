@@ -55,6 +55,15 @@ final class Query {
         return Optional.ofNullable(values.get(Parameter.LAG)).map(Query::bytes);
     }
 
+    /** Returns the lag in bytes above which a standby is drained. */
+    Optional<Long> drainLag() {
+        return Optional.ofNullable(values.get(Parameter.DRAIN)).map(Query::bytes);
+    }
+
+    boolean excludesDelayed() {
+        return values.containsKey(Parameter.DELAYED);
+    }
+
     boolean wantsStreaming() {
         return values.containsKey(Parameter.REPLICATION_STATE);
     }

@@ -81,15 +81,26 @@ class HealthCheckTest {
             /primary         | up   | up   | ?    | ?    | ?    | down | ?    | down | down | down | down | down | down | ?
             /replica         | down | down | ?    | ?    | ?    | down | ?    | up   | up   | up   | up   | down | down | ?
             /replica?lag=1MB | down | down | ?    | ?    | ?    | down | ?    | up   | down | up   | down | down | down | ?
+            /replica?drain=1MB&delayed=false | down | down | ? | ? | ? | down | ? | up | drain | up | drain | down | down | ?
             """)
     void an_agent_check_gives_the_same_results_except_for_unknown_states(ArgumentsAccessor row) {
-        Map<String, String> responses = Map.of("up", "up ready", "down", "down", "?", "#not known");
+        Map<String, String> responses =
+                Map.of("up", "up ready", "drain", "up drain", "down", "down", "?", "#not known");
         for (int column = 0; column < NODES.size(); column++) {
             Node node = NODES.get(column);
             assertThat(new HttpRouter(node.snapshot()::build).agentCheckResponse(row.getString(0)))
                     .as(node.what())
                     .isEqualTo(responses.get(row.getString(column + 1)));
         }
+    }
+
+    @Test
+    void a_delayed_standby_is_excluded_on_request_even_without_lag() {
+        HttpRouter router =
+                new HttpRouter(NodeSnapshotBuilder.standby().reports(standby().replayDelay("1h"))::build);
+
+        assertThat(router.agentCheckResponse("/replica?lag=1MB")).isEqualTo("up ready");
+        assertThat(router.agentCheckResponse("/replica?delayed=false")).isEqualTo("down");
     }
 
     @Test
