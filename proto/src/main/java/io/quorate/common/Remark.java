@@ -13,6 +13,7 @@ public record Remark(String id, String text, String publicValue) {
     private static final Pattern ID = Pattern.compile("[a-z0-9_]{1,64}");
 
     public Remark {
+        text = SecretMask.text(text);
         id = ID.matcher(id).matches() ? id : ProblemCode.UNKNOWN.id();
     }
 

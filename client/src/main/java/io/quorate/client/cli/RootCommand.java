@@ -6,6 +6,7 @@ import io.quorate.client.invocation.GlobalOptions;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.Shell;
 import io.quorate.client.invocation.UsageException;
+import io.quorate.common.SecretMask;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -113,7 +114,7 @@ final class RootCommand implements Callable<Integer> {
     }
 
     private static int reportUsageError(Shell shell, ParameterException error, String... typed) {
-        shell.err().println("clusterctl: " + error.getMessage());
+        shell.err().println("clusterctl: " + SecretMask.text(String.valueOf(error.getMessage())));
         shell.err().println("Try '" + error.getCommandLine().getCommandSpec().qualifiedName() + " --help'.");
         return CheckCommand.reportUsageError(shell, error, typed).orElse(ExitCode.USAGE.number());
     }

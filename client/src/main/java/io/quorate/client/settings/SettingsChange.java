@@ -112,7 +112,7 @@ public final class SettingsChange {
         ChangeSettingsRequest request = request(last, draft, options.isDryRun);
         return invocation.report(
                 client.changeSettings(request, invocation.timeout(testsRepository ? REPOSITORY_WAIT : CHANGE)),
-                reply -> done(client, reply, difference));
+                reply -> done(client, reply, difference.masked(before, draft)));
     }
 
     /** Returns the request that replaces the given version with the draft. */

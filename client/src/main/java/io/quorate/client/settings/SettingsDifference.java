@@ -43,6 +43,18 @@ public record SettingsDifference(List<String> removed, List<String> added, Set<S
         return new SettingsDifference(List.copyOf(removed), List.copyOf(added), topics);
     }
 
+    /** Masks the secrets in this difference between the given drafts. A changed secret still appears as a change. */
+    SettingsDifference masked(SettingsDraft before, SettingsDraft after) {
+        return new SettingsDifference(maskedIn(before, removed), maskedIn(after, added), topics);
+    }
+
+    private static List<String> maskedIn(SettingsDraft draft, List<String> lines) {
+        return lines.stream()
+                .map(draft.lines()::indexOf)
+                .map(draft.maskedLines()::get)
+                .toList();
+    }
+
     public boolean isEmpty() {
         return topics.isEmpty();
     }

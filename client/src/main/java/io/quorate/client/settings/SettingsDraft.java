@@ -1,6 +1,7 @@
 package io.quorate.client.settings;
 
 import io.quorate.common.HbaRuleTypes;
+import io.quorate.common.SecretMask;
 import io.quorate.proto.v1.Parameter;
 import io.quorate.proto.v1.PermanentSlot;
 import io.quorate.proto.v1.SettingsVersion;
@@ -163,7 +164,8 @@ public record SettingsDraft(
         List<String> changed = new ArrayList<>(lines);
         if (!changed.remove(line.strip())) {
             throw new IllegalArgumentException(
-                    "line '" + line + "' is not in the settings; the configured lines are " + lines);
+                    "line '" + SecretMask.rule(line) + "' is not in the settings; the configured lines are "
+                            + lines.stream().map(SecretMask::rule).toList());
         }
         return changed;
     }
@@ -195,10 +197,21 @@ public record SettingsDraft(
      * PostgreSQL's files, pg_ident.conf lines after the word {@code ident}, and slots after the word {@code slot}.
      */
     public List<String> lines() {
+        return format(parameters, hbaLines);
+    }
+
+    /** Returns the same lines as {@link #lines()} with their secrets masked. */
+    List<String> maskedLines() {
+        SortedMap<String, String> masked = new TreeMap<>(parameters);
+        masked.replaceAll((name, value) -> BackupLocation.isGenerated(value) ? value : SecretMask.value(name, value));
+        return format(masked, hbaLines.stream().map(SecretMask::rule).toList());
+    }
+
+    private List<String> format(SortedMap<String, String> values, List<String> rules) {
         List<String> lines = new ArrayList<>();
-        parameters.forEach((name, value) ->
+        values.forEach((name, value) ->
                 lines.add(name + " = '" + value.replace("\\", "\\\\").replace("'", "''") + "'"));
-        lines.addAll(hbaLines);
+        lines.addAll(rules);
         identLines.forEach(line -> lines.add(IDENT + line));
         slots.forEach((name, logical) -> lines.add(SLOT + name + (logical.isEmpty() ? "" : ":" + logical)));
         return lines;

@@ -3,6 +3,7 @@ package io.quorate.client.settings;
 import static io.quorate.client.settings.BackupLocation.ARCHIVE_COMMAND;
 import static io.quorate.client.settings.BackupLocation.ARCHIVE_MODE;
 
+import io.quorate.common.SecretMask;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -47,7 +48,8 @@ final class SettingsLosses {
         String nextCommand = next.getOrDefault(ARCHIVE_COMMAND, "");
         boolean isOwn = BackupLocation.isGenerated(oldCommand);
         if (!isOwn && !nextCommand.contains(oldCommand)) {
-            return Optional.of("replaces an archive_command that Quorate did not write: " + oldCommand);
+            return Optional.of("replaces an archive_command that Quorate did not write: "
+                    + SecretMask.value(ARCHIVE_COMMAND, oldCommand));
         }
         if (!BackupLocation.of(next).isSet()) {
             return Optional.empty();

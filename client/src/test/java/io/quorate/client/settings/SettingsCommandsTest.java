@@ -254,6 +254,24 @@ class SettingsCommandsTest {
     }
 
     @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "backup setup --stanza other",
+                "-o json backup setup --stanza other",
+                "settings set archive_command=A=zq7"
+            })
+    void a_change_prints_no_secret_of_the_archive_command(String command) {
+        enableBackups("upload zq7 %p;");
+        agent.service().backups(with(GetBackupsReply.getDefaultInstance()));
+
+        ClusterctlRunner.Result result = run(command.split(" ", -1));
+
+        assertThat(result.out() + result.err())
+                .contains("archive_command = 'upload (hidden)'")
+                .doesNotContain("zq7");
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {"settings set work_mem=1MB", "backup setup --keep 3", "backup setup --stanza other"})
     void a_change_without_a_loss_needs_no_confirmation(String command) {
         enableBackups("");

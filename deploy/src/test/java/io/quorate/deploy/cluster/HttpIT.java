@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -97,6 +98,29 @@ class HttpIT {
             assertThat(haproxy.describe()).doesNotContain("Server primary/" + primary + " is DOWN");
         } finally {
             cluster.succeed("clusterctl", "resume");
+        }
+    }
+
+    @Test
+    void reads_avoid_a_delayed_standby_and_fall_back_to_the_primary(Incident incident) throws IOException {
+        LocalCluster cluster = incident.cluster();
+        List<String> standbys = cluster.dataNamesExcept(incident.primary());
+        Path settings = cluster.node(standbys.get(0)).resolve("state/postgresql.user.conf");
+        String original = Files.readString(settings);
+        int reads = FreePorts.next();
+        Path file = configureHaproxy(cluster, directory, FreePorts.next(), reads, "--fallback-to-primary");
+        try (ExternalProgram haproxy =
+                ExternalProgram.start("haproxy", directory, List.of("-db", "-f", file.toString()))) {
+            awaitRole(haproxy, cluster, reads, STANDBY);
+            Files.writeString(settings, original + "recovery_min_apply_delay = '1h'\n");
+            cluster.succeed("clusterctl", "reload", standbys.get(0));
+            cluster.crash(standbys.get(1), "host");
+            awaitRole(haproxy, cluster, reads, PRIMARY);
+            cluster.start(standbys.get(1));
+            awaitRole(haproxy, cluster, reads, STANDBY);
+        } finally {
+            Files.writeString(settings, original);
+            cluster.succeed("clusterctl", "reload", standbys.get(0));
         }
     }
 
@@ -200,9 +224,17 @@ class HttpIT {
         return Files.writeString(directory.resolve("prometheus.yml"), text);
     }
 
-    static Path configureHaproxy(LocalCluster cluster, Path directory, int writes, int reads) throws IOException {
+    static Path configureHaproxy(LocalCluster cluster, Path directory, int writes, int reads, String... options)
+            throws IOException {
         String text = cluster.succeed(
-                        "clusterctl", "haproxy", "--primary=127.0.0.1:" + writes, "--standbys=127.0.0.1:" + reads)
+                        "clusterctl",
+                        Stream.concat(
+                                        Stream.of(
+                                                "haproxy",
+                                                "--primary=127.0.0.1:" + writes,
+                                                "--standbys=127.0.0.1:" + reads),
+                                        Stream.of(options))
+                                .toArray(String[]::new))
                 .stdout();
         return Files.writeString(
                 directory.resolve("haproxy.cfg"),

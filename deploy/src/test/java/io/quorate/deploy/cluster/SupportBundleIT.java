@@ -19,19 +19,19 @@ import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Plants secrets in every kind of configuration of a real node, and searches its support bundles for them. */
+/** Plants secrets in every kind of configuration of a real node, and searches its output and support bundles for them. */
 @Tag("slow")
 class SupportBundleIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    /** Every planted secret contains one of these. The last two would pass as a number and as known words. */
-    private static final List<String> PLANTED = List.of("zq7", "9081726354", "standby lease table");
+    /** Every planted secret contains one of these. The last three would pass as numbers and as known words. */
+    private static final List<String> PLANTED = List.of("zq7", "9081726354", "5647382910", "standby lease table");
 
     private static final String BEFORE_START = """
             set -e
             echo zq7application > $HOME/n1/etc/secrets/application.password
             printf '[global]\\nrepo1-cipher-pass=zq7cipher\\n' > $HOME/pgbackrest.conf
-            printf '#!/bin/sh\\necho $CLOUD_LOGIN; cat $HOME/pgbackrest.conf $HOME/n1/etc/secrets/*.password; exit 1\\n' > $HOME/hook
+            printf '#!/bin/sh\\necho $CLOUD_LOGIN 5647382910; cat $HOME/pgbackrest.conf $HOME/n1/etc/secrets/*.password; exit 1\\n' > $HOME/hook
             chmod 700 $HOME/hook
             printf '# zq7yaml\\nhooks:\\n  on_role_change: %s\\n' $HOME/hook >> $QUORATE_CONFIG
             CLOUD_LOGIN=zq7environment setsid --fork quorate-agent run </dev/null >>$HOME/n1.log 2>&1
@@ -43,7 +43,9 @@ class SupportBundleIT {
             clusterctl --timeout 30s settings set --yes 'archive_command=upload -p zq7former %p' app.pin=9081726354 work_mem=17MB
             clusterctl --timeout 30s settings set --yes 'archive_command=upload zq7archive %p' 'app.phrase=standby lease table' \\
               --add-hba 'host unused all 127.0.0.9/32 ldap ldapserver=127.0.0.1 ldapbasedn=x ldapbinddn=y ldapbindpasswd="zq7 zq7ldap"'
-            ! clusterctl --timeout 30s settings set --yes work_mem=zq7refused
+            ! clusterctl --timeout 30s settings set --yes work_mem=zq7refused 2>/dev/null
+            ! clusterctl --timeout 30s settings set --yes 'standby.restore_command=fetch zq7incomplete'
+            ! clusterctl --timeout 30s settings set --yes --add-hba 'host unused all all ldap ldapbindpasswd=zq7a zq7b'
             """;
 
     private static final String LOCAL = """
@@ -56,7 +58,26 @@ class SupportBundleIT {
             # zq7comment
             geqo_effort = 7 # zq7trailing
             ssl_passphrase_command = 'echo zq7passphrase'
+            restore_command = 'fetch zq7restore'
+            archive_command = 'upload zq7local'
             include 'more.conf'
+            END
+            clusterctl reload || true
+            """;
+    private static final String VIEWED = """
+            for command in status events history check 'explain n1' operations 'backup list' 'settings show' 'settings history' 'settings diff'; do
+                clusterctl --access $HOME/viewer.pem -o json $command
+            done
+            for path in patroni cluster history metrics ui/now.json ui/hour.json ui/events.json; do
+                exec 3<>/dev/tcp/127.0.0.1/8008
+                printf 'GET /%s HTTP/1.0\\r\\n\\r\\n' $path >&3
+                cat <&3
+            done
+            """;
+    private static final String INVALID = """
+            set -e
+            cd $QUORATE_STATE_DIRECTORY
+            cat >> postgresql.user.conf <<END
             temp_buffers = 'zq7invalid'
             zq7stray
             END
@@ -70,12 +91,17 @@ class SupportBundleIT {
         assumeTrue(NodeNetwork.obstacle().isEmpty(), "network namespaces are not available");
         try (FreshHosts hosts = new FreshHosts(List.of("n1", "n2"))) {
             List<String> secrets = plant(hosts);
+            assertOutputIsMasked(hosts, secrets);
+            run(hosts, INVALID, 0);
             hosts.awaitThat(
-                    "the status quotes a secret",
+                    "the status quotes an invalid value",
                     TIMEOUT,
                     () -> hosts.type("n1", "clusterctl status -o json").stdout().contains("zq7"));
 
-            assertThat(hosts.log("n1")).content().contains("zq7environment", "zq7cipher", "zq7application");
+            assertThat(hosts.log("n1"))
+                    .content()
+                    .contains("zq7environment", "zq7application")
+                    .doesNotContain("zq7cipher");
 
             Map<String, String> all = bundle(hosts, "all.zip", 0, secrets);
             assertThat(all).containsKeys("versions.json", "n1/history.json", "n2/status.json", "n2/agent.log");
@@ -101,12 +127,32 @@ class SupportBundleIT {
         }
     }
 
+    private static void assertOutputIsMasked(FreshHosts hosts, List<String> secrets) {
+        hosts.awaitThat("the status reports the parameters", TIMEOUT, () -> {
+            String status = hosts.type("n1", "clusterctl status -o json").stdout();
+            return status.contains("reset primary_conninfo") && status.contains("restore_command = ");
+        });
+        assertThat(run(hosts, VIEWED, 0))
+                .doesNotContain(secrets)
+                .doesNotContain("404 Not Found")
+                .contains("upload (hidden 2)", "17MB", "quorate_is_primary");
+        assertThat(run(hosts, "clusterctl settings show", 0)).contains("zq7archive", "zq7ldap");
+        // The hook prints secrets without a label, which only the support bundle omits.
+        assertThat(hosts.records().replaceAll("the role hook exited.*", "")).doesNotContain(secrets);
+        assertThat(hosts.network().pids("n1").stream()
+                        .map(NodeProcesses::commandLine)
+                        .toList()
+                        .toString())
+                .contains("AgentMain")
+                .doesNotContain(secrets);
+    }
+
     /** Creates the cluster, and returns the planted secrets and the generated ones. */
     private static List<String> plant(FreshHosts hosts) {
         String join = run(
                         hosts,
                         "quorate-agent init demo n1=" + hosts.address("n1") + " n2=" + hosts.address("n2")
-                                + " --witness n2",
+                                + " --witness n2 --http 0.0.0.0",
                         0)
                 .lines()
                 .filter(line -> line.startsWith("quorate-agent join"))
@@ -122,8 +168,8 @@ class SupportBundleIT {
                 "quorate-agent access monitoring --viewer --file $HOME/viewer.pem; echo '# " + join
                         + "' >> $QUORATE_CONFIG",
                 0);
-        run(hosts, CLUSTER_WIDE, 0);
-        run(hosts, LOCAL, 0);
+        assertThat(run(hosts, CLUSTER_WIDE, 0)).doesNotContain(PLANTED);
+        assertThat(run(hosts, LOCAL, 0)).doesNotContain(PLANTED);
         List<String> secrets = new ArrayList<>(PLANTED);
         secrets.add(join.substring(join.lastIndexOf('.') + 1));
         secrets.addAll(run(hosts, "grep -rhE '^[A-Za-z0-9+/=_-]{16,}$' $HOME/n1/etc/secrets $HOME/n?/state/tls", 0)

@@ -12,6 +12,7 @@ import io.quorate.agent.postgres.config.UserFiles;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.SettingsCopy;
 import io.quorate.agent.postgres.session.UpstreamConfig;
+import io.quorate.common.LikelySecrets;
 import io.quorate.consensus.model.PermanentSlot;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;

@@ -12,6 +12,8 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.common.LikelySecrets;
+import io.quorate.common.SecretMask;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -117,12 +119,12 @@ final class ConfigurationPreflight {
         }
         adopted.settings()
                 .parameters()
-                .forEach((name, value) -> draft.share(name + " = '" + value + "' ("
+                .forEach((name, value) -> draft.share(SecretMask.setting(name, value) + " ("
                         + adopted.sources().getOrDefault(name, "") + ")" + requirementNote(name, value)));
         List<String> needs = new ArrayList<>();
         adopted.settings().parameters().forEach((name, value) -> {
             if (needsInstallation(name, value)) {
-                needs.add(name + " = '" + value + "'");
+                needs.add(SecretMask.setting(name, value));
             }
         });
         if (!needs.isEmpty()) {
@@ -158,7 +160,8 @@ final class ConfigurationPreflight {
     }
 
     private static void reportHbaRules(AdoptionReport.Draft draft, List<String> lines) {
-        for (String line : lines) {
+        for (String rule : lines) {
+            String line = SecretMask.rule(rule);
             draft.share("pg_hba.conf: " + line);
             if (line.matches(".*\\strust(\\s.*)?")) {
                 String who = HbaLines.isLocalRule(line)
@@ -168,7 +171,8 @@ final class ConfigurationPreflight {
             }
             if (LikelySecrets.isInLine(line)) {
                 draft.warn(
-                        "a pg_hba.conf rule contains a password, which 'clusterctl settings show' displays: " + line);
+                        "a pg_hba.conf rule contains a password, which 'clusterctl settings show' displays to operators: "
+                                + line);
             }
         }
         if (!lines.isEmpty()

@@ -9,6 +9,7 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SettingsRules;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.common.SecretMask;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -104,7 +105,7 @@ final class ParameterChanges {
     }
 
     private static String shown(String name, String value) {
-        return LikelySecrets.isParameter(name, value) ? "(hidden)" : "'" + value + "'";
+        return "'" + SecretMask.value(name, value) + "'";
     }
 
     /** Compares two values as PostgreSQL does, for which 60s equals 1min and true equals on. */

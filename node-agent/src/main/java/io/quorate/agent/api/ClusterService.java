@@ -10,6 +10,7 @@ import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.operations.RunningOperations;
 import io.quorate.agent.peer.StatusBoard;
+import io.quorate.agent.pki.Caller.Role;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.rpc.ApiIdentity;
 import io.quorate.agent.rpc.ClusterViews;
@@ -21,6 +22,7 @@ import io.quorate.agent.rpc.RequestChecks;
 import io.quorate.agent.rpc.UpgradeStream;
 import io.quorate.agent.settings.SettingsCalls;
 import io.quorate.agent.settings.SettingsValidator;
+import io.quorate.agent.transport.CallerGate;
 import io.quorate.agent.upgrade.DataReplacement;
 import io.quorate.agent.upgrade.RestoreWithoutPrimary;
 import io.quorate.agent.upgrade.UpgradeCalls;
@@ -352,11 +354,15 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
 
     @Override
     public void getSettings(GetSettingsRequest request, StreamObserver<SettingsHistory> reply) {
+        boolean isMasked = CallerGate.caller()
+                .filter(caller -> caller.role() != Role.OPERATOR && caller.role() != Role.NODE)
+                .isPresent();
         GrpcResponses.send(
                 reply,
                 "GetSettings",
                 commands.confirm()
-                        .thenApply(isConfirmed -> answers.settings(views.now(), views.answerSource(isConfirmed))));
+                        .thenApply(isConfirmed -> answers.settings(views.now(), views.answerSource(isConfirmed)))
+                        .thenApply(history -> isMasked ? MaskedSettings.of(history) : history));
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.StartChecks;
 import io.quorate.common.CommandGroup;
+import io.quorate.common.SecretMask;
 import io.quorate.common.host.Instance;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -156,7 +157,8 @@ public final class AgentCli {
     private static int usageError(ParameterException failure, String[] arguments) {
         CommandLine command = failure.getCommandLine();
         PrintWriter err = command.getErr();
-        err.println(command.getCommandSpec().qualifiedName() + ": " + failure.getMessage());
+        err.println(command.getCommandSpec().qualifiedName() + ": "
+                + SecretMask.text(String.valueOf(failure.getMessage())));
         CommandLine.UnmatchedArgumentException.printSuggestions(failure, err);
         err.println("Try '" + command.getCommandSpec().qualifiedName() + " --help'.");
         return AgentExit.USAGE.code();

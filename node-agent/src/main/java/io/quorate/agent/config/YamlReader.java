@@ -103,6 +103,8 @@ final class YamlReader {
      */
     private static String firstLines(String message) {
         return message.lines()
+                // The indented lines quote the file, whose comments may contain secrets.
+                .filter(text -> !text.startsWith("    "))
                 .map(String::strip)
                 .filter(text -> !text.isEmpty())
                 .limit(4)

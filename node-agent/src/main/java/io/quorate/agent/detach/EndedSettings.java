@@ -1,8 +1,8 @@
 package io.quorate.agent.detach;
 
-import io.quorate.agent.adoption.LikelySecrets;
 import io.quorate.agent.detach.ConfigurationRestore.ClusterSettings;
 import io.quorate.agent.postgres.datadir.ConfigText;
+import io.quorate.common.SecretMask;
 import io.quorate.consensus.model.PostgresSettings;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,7 +75,7 @@ final class EndedSettings {
 
     /** Omits a value that appears to be a secret, because the agent also writes the report to its log. */
     private static String describe(String name, String value) {
-        return LikelySecrets.isParameter(name, value)
+        return !SecretMask.value(name, value).equals(value)
                 ? name + " (its value may contain a secret)"
                 : ConfigText.setting(name, value).strip();
     }
@@ -86,9 +86,7 @@ final class EndedSettings {
                         one.identLines().stream()
                                 .filter(line -> !other.identLines().contains(line))
                                 .map(line -> "pg_ident.conf: " + line))
-                .map(line -> LikelySecrets.isInLine(line)
-                        ? line.replaceFirst("\\S*(ldapbindpasswd|radiussecrets).*", "...")
-                        : line)
+                .map(SecretMask::rule)
                 .toList();
     }
 

@@ -6,6 +6,7 @@ import io.quorate.agent.postgres.config.DebianServer;
 import io.quorate.agent.postgres.config.OriginalConfiguration;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
+import io.quorate.common.SecretMask;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -67,8 +68,8 @@ record NextSteps(ServerContext context, OwnConfiguration own, ParameterValues va
                 + quoted(data.resolve("server.log")) + " start");
         new OriginalConfiguration(context)
                 .commandLine()
-                .ifPresent(before -> commands.add(
-                        "# or use the service that started it before, as: " + before.replaceAll("\\s+", " ")));
+                .ifPresent(before -> commands.add("# or use the service that started it before, as: "
+                        + SecretMask.text(before).replaceAll("\\s+", " ")));
         return commands;
     }
 

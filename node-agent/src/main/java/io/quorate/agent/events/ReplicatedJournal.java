@@ -1,6 +1,7 @@
 package io.quorate.agent.events;
 
 import io.quorate.agent.os.DaemonThreads;
+import io.quorate.common.SecretMask;
 import io.quorate.consensus.command.ClusterCommand.RecordDecisions;
 import io.quorate.consensus.command.DecisionBatch;
 import io.quorate.consensus.log.ClusterLog;
@@ -80,7 +81,8 @@ public final class ReplicatedJournal implements Journal, AutoCloseable {
         notifyAll();
     }
 
-    private static String shortened(String text) {
+    private static String shortened(String original) {
+        String text = SecretMask.text(original);
         return text.length() <= LoggedDecision.MAX_TEXT_LENGTH
                 ? text
                 : text.substring(0, LoggedDecision.MAX_TEXT_LENGTH - 1) + "…";

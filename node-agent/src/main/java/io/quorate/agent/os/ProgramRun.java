@@ -1,5 +1,7 @@
 package io.quorate.agent.os;
 
+import io.quorate.common.SecretMask;
+
 /**
  * The result of running a program.
  *
@@ -17,6 +19,6 @@ public record ProgramRun(int exitCode, String output, boolean isTimedOut, boolea
     /** Describes how the program exited, followed by its last output, for use in messages. */
     public String summary() {
         String end = isTimedOut ? "timed out and was killed" : "exited with code " + exitCode;
-        return output.isBlank() ? end : end + ": " + output.strip();
+        return output.isBlank() ? end : end + ": " + SecretMask.text(output.strip());
     }
 }

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres;
 
+import io.quorate.common.SecretMask;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -124,7 +125,7 @@ public final class ServerError {
      * shown on terminals.
      */
     private static String oneLine(String text) {
-        String plain = text.replaceAll("\\p{Cntrl}+", " ").strip();
+        String plain = SecretMask.text(text).replaceAll("\\p{Cntrl}+", " ").strip();
         return plain.codePointCount(0, plain.length()) <= MAX_LENGTH
                 ? plain
                 : plain.substring(0, plain.offsetByCodePoints(0, MAX_LENGTH)) + "...";

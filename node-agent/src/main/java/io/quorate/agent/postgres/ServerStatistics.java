@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres;
 
 import io.quorate.common.LegacyText;
+import io.quorate.common.SecretMask;
 import java.util.List;
 import java.util.Optional;
 
@@ -30,6 +31,15 @@ public record ServerStatistics(List<Slot> slots, Archiver archiver, Configuratio
      *     not have a lower value than its primary
      */
     public record PendingRestart(String parameter, String running, String configured, boolean isPrimaryFirst) {
+        /** Returns this entry for output. Compare the values first, because different secrets look the same afterwards. */
+        public PendingRestart masked() {
+            return new PendingRestart(
+                    parameter,
+                    SecretMask.value(parameter, running),
+                    SecretMask.value(parameter, configured),
+                    isPrimaryFirst);
+        }
+
         public PendingRestart afterPrimary() {
             return new PendingRestart(parameter, running, configured, true);
         }

@@ -8,6 +8,7 @@ import io.quorate.agent.os.NormalPriority;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
 import io.quorate.common.EventCode;
+import io.quorate.common.SecretMask;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
@@ -144,11 +145,16 @@ public final class RoleHook implements AutoCloseable {
             List<String> unprivileged = Stream.concat(NormalPriority.prefix().stream(), command.stream())
                     .toList();
             ProgramRun run = new Programs().run(unprivileged, Map.of(), timeout);
-            String output = run.output().strip().replaceAll("\\p{Cntrl}+", " ");
+            String output = SecretMask.text(run.output()).strip().replaceAll("\\p{Cntrl}+", " ");
             String outputTail = output.substring(Math.max(0, output.length() - OUTPUT_TAIL_LENGTH));
             return run.isSuccess()
                     ? Optional.empty()
-                    : Optional.of(new ProgramRun(run.exitCode(), outputTail, run.isTimedOut(), true).summary());
+                    : Optional.of(new ProgramRun(
+                                    run.exitCode(),
+                                    outputTail.isEmpty() ? "" : SecretMask.USER_OUTPUT + outputTail,
+                                    run.isTimedOut(),
+                                    true)
+                            .summary());
         } catch (IOException | UncheckedIOException e) {
             return Optional.of("could not be started: " + e.getMessage());
         }

@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.common.LegacyText;
 import io.quorate.common.RefusalCode;
+import io.quorate.common.SecretMask;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.Rejection;
 import io.quorate.consensus.model.ClusterState;
@@ -33,7 +34,7 @@ public final class Refusals {
     private Refusals() {}
 
     public static StatusRuntimeException invalid(String what) {
-        return Status.INVALID_ARGUMENT.withDescription(what).asRuntimeException();
+        return Status.INVALID_ARGUMENT.withDescription(SecretMask.text(what)).asRuntimeException();
     }
 
     public static StatusRuntimeException refused(String why) {
@@ -43,7 +44,7 @@ public final class Refusals {
     public static StatusRuntimeException refused(RefusalCode code, String why) {
         Metadata trailers = new Metadata();
         trailers.put(CODE, code.id());
-        return Status.FAILED_PRECONDITION.withDescription(why).asRuntimeException(trailers);
+        return Status.FAILED_PRECONDITION.withDescription(SecretMask.text(why)).asRuntimeException(trailers);
     }
 
     /**

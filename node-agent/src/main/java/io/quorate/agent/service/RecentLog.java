@@ -2,13 +2,14 @@ package io.quorate.agent.service;
 
 import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import io.quorate.common.SecretMask;
 import java.nio.charset.Charset;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.stream.Collectors;
 
 /**
- * Keeps the newest log entries in memory for a support bundle. The agent's user usually cannot read the journal, and a
+ * Masks secrets in the agent log, and keeps the newest entries in memory for a support bundle. The agent's user usually cannot read the journal, and a
  * file would let a stalled disk block every thread that logs.
  */
 public final class RecentLog extends PatternLayoutEncoder {
@@ -18,7 +19,7 @@ public final class RecentLog extends PatternLayoutEncoder {
 
     @Override
     public byte[] encode(ILoggingEvent event) {
-        byte[] entry = super.encode(event);
+        byte[] entry = SecretMask.text(getLayout().doLayout(event)).getBytes(Charset.defaultCharset());
         add(entry);
         return entry;
     }

@@ -5,6 +5,7 @@ import io.quorate.agent.backup.model.DumpPlan;
 import io.quorate.agent.config.AgentSettingNames;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.postgres.config.ReplicationTimeouts;
+import io.quorate.common.SecretMask;
 import io.quorate.consensus.model.NodeId;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +55,8 @@ final class IneffectiveParameters {
         List<String> notes = new ArrayList<>();
         stored.forEach((name, value) -> AgentSettingNames.explain(name)
                 .or(() -> unknownBackupName(name))
-                .ifPresent(reason -> notes.add("the cluster-wide parameter " + name + " = '" + value
+                .ifPresent(reason -> notes.add("the cluster-wide parameter " + name + " = '"
+                        + SecretMask.value(name, value)
                         + "' has no effect: " + reason + "; remove it with 'clusterctl settings set --reset " + name
                         + "'")));
         return notes;

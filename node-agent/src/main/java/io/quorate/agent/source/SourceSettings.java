@@ -1,7 +1,6 @@
 package io.quorate.agent.source;
 
 import io.quorate.agent.adoption.AdoptedSettings;
-import io.quorate.agent.adoption.LikelySecrets;
 import io.quorate.agent.adoption.importer.SettingsCommands;
 import io.quorate.agent.postgres.config.HbaLines;
 import io.quorate.agent.postgres.config.HbaText;
@@ -10,6 +9,7 @@ import io.quorate.agent.postgres.config.OwnedSettings;
 import io.quorate.agent.postgres.config.SettingsRules;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.UpstreamConfig;
+import io.quorate.common.LikelySecrets;
 import io.quorate.consensus.model.PostgresSettings;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;

@@ -1,7 +1,7 @@
 package io.quorate.agent.support;
 
-import io.quorate.agent.adoption.LikelySecrets;
 import io.quorate.common.HbaTokens;
+import io.quorate.common.LikelySecrets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;

@@ -1,10 +1,12 @@
 package io.quorate.agent.support;
 
-import io.quorate.agent.adoption.LikelySecrets;
+import io.quorate.common.LikelySecrets;
+import io.quorate.common.SecretMask;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.StringTokenizer;
@@ -66,6 +68,17 @@ public final class WordFilter {
             values.add(value);
         }
         // A command may be quoted in part, or with its placeholders replaced.
+        List<String> arguments = SecretMask.arguments(value);
+        for (int i = 1; i < arguments.size(); i++) {
+            String argument = arguments.get(i);
+            // A single word or number also occurs elsewhere, so it is removed only after the preceding argument.
+            if (argument.matches("\\p{Alpha}+|[0-9]{1,4}")) {
+                values.add(arguments.get(i - 1) + " " + argument);
+            } else if (!arguments.get(i - 1).matches("host|user|application_name|--stanza")
+                    && argument.matches("\\p{Alnum}.{3,}")) {
+                values.add(argument);
+            }
+        }
         wordsOf(value)
                 .filter(word -> word.length() >= SHORTEST_VALUE
                         && !words.contains(word)
@@ -76,7 +89,7 @@ public final class WordFilter {
 
     /** Returns the text with everything replaced that is not known to be harmless. */
     public String apply(String text) {
-        String rest = text;
+        String rest = SecretMask.text(text).replaceAll(SecretMask.USER_OUTPUT + ".*", REMOVED);
         for (String value : values) {
             if (rest.contains(value)) {
                 rest = rest.replaceAll("(?<!\\p{Alnum})" + Pattern.quote(value) + "(?!\\p{Alnum})", REMOVED);

@@ -63,4 +63,14 @@ class RedactionTest {
         assertThat(config.parameter("quorate.upstream", "node-a")).endsWith("'node-a'");
         assertThat(words.apply("following node-a")).isEqualTo("following node-a");
     }
+
+    @Test
+    void passwords_of_digits_or_known_words_are_removed_from_expanded_commands_and_the_output_of_hooks() {
+        words.deny("copy -p standby -n 739 'lease table' %p");
+
+        assertThat(
+                        words.apply(
+                                "copy -p standby -n 739 'lease table' file\nThe failed archive command was: old 9081726\nexited with code 1: output=5647382"))
+                .doesNotContain("standby", "739", "lease table", "9081726", "5647382");
+    }
 }

@@ -1,6 +1,6 @@
 package io.quorate.agent.adoption.importer;
 
-import io.quorate.agent.adoption.LikelySecrets;
+import io.quorate.common.LikelySecrets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

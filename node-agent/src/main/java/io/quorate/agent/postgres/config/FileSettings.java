@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.config;
 
 import io.quorate.agent.postgres.datadir.ConfigText;
+import io.quorate.common.SecretMask;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -87,13 +88,14 @@ record FileSettings(List<ForeignSetting> bySystem, List<ForeignSetting> byUser, 
         Stream<String> byClusterWide = last(byUser)
                 .filter(this::differsFromClusterWide)
                 .map(setting -> setting.name() + " in " + setting.source() + " has no effect: the cluster-wide value '"
-                        + clusterWide.get(setting.name()) + "' overrides it; remove one of the two");
+                        + SecretMask.value(setting.name(), clusterWide.getOrDefault(setting.name(), ""))
+                        + "' overrides it; remove one of the two");
         Stream<String> byAlterSystem = last(bySystem)
                 .filter(this::differsFromClusterWide)
-                .map(setting ->
-                        "the cluster-wide parameter " + setting.name() + " = '" + clusterWide.get(setting.name())
-                                + "' has no effect on this node: ALTER SYSTEM has set another value; run ALTER SYSTEM RESET "
-                                + setting.name() + " on this node, then 'clusterctl reload'");
+                .map(setting -> "the cluster-wide parameter " + setting.name() + " = '"
+                        + SecretMask.value(setting.name(), clusterWide.getOrDefault(setting.name(), ""))
+                        + "' has no effect on this node: ALTER SYSTEM has set another value; run ALTER SYSTEM RESET "
+                        + setting.name() + " on this node, then 'clusterctl reload'");
         return Stream.concat(byClusterWide, byAlterSystem).toList();
     }
 

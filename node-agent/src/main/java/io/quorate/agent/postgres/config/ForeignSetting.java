@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.config;
 
+import io.quorate.common.SecretMask;
 import java.util.Optional;
 
 /**
@@ -16,6 +17,6 @@ record ForeignSetting(String name, String value, String source) {
     /** Formats the setting in configuration file syntax, followed by its source. */
     @Override
     public String toString() {
-        return name + " = '" + value + "' (" + source + ")";
+        return SecretMask.setting(name, value) + " (" + source + ")";
     }
 }

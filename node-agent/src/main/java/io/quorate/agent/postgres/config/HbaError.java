@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.config;
 
 import io.quorate.agent.postgres.datadir.ConfigFileBytes;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.common.SecretMask;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +27,7 @@ public record HbaError(Optional<String> file, int line, String error) {
                 .map(row -> new HbaError(
                         ConfigFileBytes.read(row.get(0)),
                         row.get(1).map(Integer::parseInt).orElse(0),
-                        ConfigFileBytes.read(row.get(2)).orElse("could not be parsed")))
+                        ConfigFileBytes.read(row.get(2)).map(SecretMask::text).orElse("could not be parsed")))
                 .toList();
     }
 }

@@ -4,6 +4,7 @@ import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.common.SecretMask;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -57,7 +58,7 @@ public final class HbaValidation {
         for (HbaError error : errors) {
             int index = error.line() - offset - 1;
             if (error.file().isEmpty() && index >= 0 && index < lines.size()) {
-                problems.add("'" + lines.get(index) + "': " + error.error());
+                problems.add("'" + SecretMask.rule(lines.get(index)) + "': " + error.error());
             }
         }
         return problems;

@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.config;
 import io.quorate.agent.postgres.session.ServerSessions;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.common.HbaRuleTypes;
+import io.quorate.common.SecretMask;
 import io.quorate.consensus.model.PermanentSlot;
 import io.quorate.consensus.model.PostgresSettings;
 import java.util.ArrayList;
@@ -170,25 +171,26 @@ public final class SettingsRules {
         if (!HbaRuleTypes.isRule(line)) {
             refusals.add(new Refusal(
                     Optional.empty(),
-                    "invalid pg_hba.conf rule '" + line
+                    "invalid pg_hba.conf rule '" + SecretMask.rule(line)
                             + "': expected a line that begins with local, host, hostssl or hostnossl"));
         } else if (line.endsWith("\\")) {
             refusals.add(new Refusal(
-                    Optional.empty(), "invalid pg_hba.conf rule '" + line + "': line continuation is not supported"));
+                    Optional.empty(),
+                    "invalid pg_hba.conf rule '" + SecretMask.rule(line) + "': line continuation is not supported"));
         } else if (line.contains(UpstreamConfig.REPLICATION_ROLE)) {
             refusals.add(new Refusal(
                     Optional.empty(),
-                    "invalid pg_hba.conf rule '" + line + "': role " + UpstreamConfig.REPLICATION_ROLE
+                    "invalid pg_hba.conf rule '" + SecretMask.rule(line) + "': role " + UpstreamConfig.REPLICATION_ROLE
                             + " is reserved for replication between nodes"));
         } else if (line.contains(ServerSessions.AGENT_ROLE)) {
             refusals.add(new Refusal(
                     Optional.empty(),
-                    "invalid pg_hba.conf rule '" + line + "': role " + ServerSessions.AGENT_ROLE
+                    "invalid pg_hba.conf rule '" + SecretMask.rule(line) + "': role " + ServerSessions.AGENT_ROLE
                             + " is reserved for the agents"));
         } else if (tokens(line).containsAll(Set.of("trust", "replication"))) {
             refusals.add(new Refusal(
                     Optional.empty(),
-                    "invalid pg_hba.conf rule '" + line
+                    "invalid pg_hba.conf rule '" + SecretMask.rule(line)
                             + "': replication without a password would allow any client to impersonate a standby"));
         }
     }

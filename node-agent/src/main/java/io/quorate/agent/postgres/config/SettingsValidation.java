@@ -6,6 +6,7 @@ import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.PostgresPrograms;
 import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.common.SecretMask;
 import io.quorate.consensus.model.PostgresSettings;
 import io.quorate.consensus.model.SettingsVersion;
 import java.io.IOException;
@@ -149,7 +150,7 @@ public final class SettingsValidation {
         Pattern location =
                 Pattern.compile(" in file " + Pattern.quote('"' + candidate.toString() + '"') + " line [0-9]+");
         List<String> errors = new ArrayList<>();
-        run.output().lines().forEach(line -> {
+        SecretMask.text(run.output()).lines().forEach(line -> {
             Matcher matcher = LOG_MESSAGE.matcher(line);
             if (matcher.find() && !SUMMARY.matcher(matcher.group(2)).matches()) {
                 String message = location.matcher(matcher.group(2)).replaceAll("");

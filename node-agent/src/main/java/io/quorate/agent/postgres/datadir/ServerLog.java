@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.datadir;
 
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.ServerLogConfig;
+import io.quorate.common.SecretMask;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -22,8 +23,8 @@ import java.util.stream.Stream;
 public final class ServerLog {
     private static final int TAIL = 1500;
 
-    /** How much of the logging collector's file is read for a tail. Its records are longer than plain lines. */
-    private static final int COLLECTOR_TAIL = 16 << 10;
+    /** How much is read for a tail. Secrets are masked in whole entries, and the logging collector's records are long. */
+    private static final int READ_FOR_TAIL = 16 << 10;
 
     private final ServerFiles files;
     private final ServerLogConfig config;
@@ -92,7 +93,7 @@ public final class ServerLog {
      */
     public String describeTailSince(Mark mark) {
         try {
-            return collectedSince(mark, COLLECTOR_TAIL).map(ServerLog::tail).orElseGet(() -> tailSince(mark));
+            return collectedSince(mark, READ_FOR_TAIL).map(ServerLog::tail).orElseGet(() -> tailSince(mark));
         } catch (IOException e) {
             return unreadable(e);
         }
@@ -101,7 +102,7 @@ public final class ServerLog {
     /** Returns the last lines that the server wrote to standard error since the mark, joined into one line. */
     public String tailSince(Mark mark) {
         try {
-            return outputSince(mark, TAIL)
+            return outputSince(mark, READ_FOR_TAIL)
                     .map(ServerLog::tail)
                     .orElseGet(() -> "the server log (" + location() + ") has no new lines that the agent can read");
         } catch (IOException e) {
@@ -123,7 +124,11 @@ public final class ServerLog {
     }
 
     private static String tail(Excerpt excerpt) {
-        String text = excerpt.text();
+        // The first entry of a long excerpt may have lost the words that identify a secret.
+        String text = SecretMask.text(
+                excerpt.text().length() > READ_FOR_TAIL / 4
+                        ? excerpt.text().replaceFirst(".*+(?:\\n\\t.*+)*+", "")
+                        : excerpt.text());
         int start = text.offsetByCodePoints(0, Math.max(0, text.codePointCount(0, text.length()) - TAIL));
         return "the server log (" + excerpt.file() + ") ends with: "
                 + text.substring(start).strip().replace("\n", " | ");

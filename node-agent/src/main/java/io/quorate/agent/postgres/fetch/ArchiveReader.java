@@ -9,6 +9,7 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.wal.WalSegments;
+import io.quorate.common.SecretMask;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
@@ -157,7 +158,10 @@ public final class ArchiveReader {
         }
         if (!run.isSuccess()) {
             boolean isMissing = command.meansMissing(run.exitCode());
-            String summary = ServerError.brief("the command " + run.summary());
+            String summary = ServerError.brief("the command "
+                    + (command instanceof RestoreCommand.Shell shell
+                            ? SecretMask.output(shell.template(), run.summary())
+                            : run.summary()));
             return Optional.of(
                     isMissing
                             ? new Failure("it was not found (" + summary + ")", MISSING_TIMEOUT)

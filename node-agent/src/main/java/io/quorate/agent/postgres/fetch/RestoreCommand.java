@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.fetch;
 
 import io.quorate.agent.backup.model.BackupPlan;
+import io.quorate.common.SecretMask;
 import io.quorate.consensus.model.ClusterState;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -59,7 +60,7 @@ public sealed interface RestoreCommand {
     static Optional<String> error(Map<String, String> parameters) {
         return Optional.ofNullable(parameters.get(PARAMETER))
                 .filter(value -> !value.equalsIgnoreCase(OFF) && !hasPlaceholders(value))
-                .map(value -> "invalid value \"" + value + "\" for " + PARAMETER
+                .map(value -> "invalid value \"" + SecretMask.value(PARAMETER, value) + "\" for " + PARAMETER
                         + ": expected a shell command that contains %f and %p, or \"off\"");
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.lifecycle;
 
+import io.quorate.common.SecretMask;
 import java.util.List;
 import java.util.Optional;
 
@@ -22,7 +23,7 @@ final class SessionText {
         String database = columns.get(2).map(name -> " in database " + name).orElse("");
         String query = columns.get(3)
                 .filter(text -> !text.isBlank())
-                .map(text -> ": " + text)
+                .map(text -> ": " + SecretMask.statement(text))
                 .orElse("");
         return "process " + columns.get(0).orElse("?") + " of " + columns.get(1).orElse("?") + database + query;
     }

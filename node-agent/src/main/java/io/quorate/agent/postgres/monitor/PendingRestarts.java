@@ -57,6 +57,7 @@ public final class PendingRestarts {
         List<PendingRestart> pending = new ArrayList<>(session.rows(QUERY).stream()
                 .map(PendingRestarts::read)
                 .filter(setting -> !setting.running().equals(setting.configured()))
+                .map(PendingRestart::masked)
                 .toList());
         List<String> staged = SlotCopies.staged(files);
         if (!staged.isEmpty() && session.isTrue("SELECT pg_is_in_recovery()")) {

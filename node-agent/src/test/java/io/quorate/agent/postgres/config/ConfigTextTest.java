@@ -102,7 +102,7 @@ class ConfigTextTest {
         assertThat(cleaned.removed())
                 .extracting(ForeignSetting::toString)
                 .containsExactly(
-                        "primary_conninfo = 'host=x' (ALTER SYSTEM)",
+                        "primary_conninfo = '(hidden)' (ALTER SYSTEM)",
                         "synchronous_standby_names = '*' (ALTER SYSTEM)",
                         "quorate.reload = 'x' (ALTER SYSTEM)");
     }

@@ -92,4 +92,20 @@ class FileSettingsTest {
         assertThat(corrected.floors()).isEmpty();
         assertThat(corrected.withoutEffect()).isEmpty();
     }
+
+    @Test
+    void no_message_contains_a_secret_of_a_parameter() {
+        FileSettings settings = new FileSettings(
+                AutoConfig.clean("primary_conninfo = 'password=''zq7'' host=db1'\n")
+                        .removed(),
+                List.of(
+                        new ForeignSetting("restore_command", "fetch zq7", "file"),
+                        new ForeignSetting("archive_command", "true", "file")),
+                Map.of("archive_command", "upload zq7"));
+
+        assertThat(List.of(settings.toReset(false), settings.withoutEffect(), settings.hidden())
+                        .toString())
+                .contains("primary_conninfo", "restore_command", "archive_command")
+                .doesNotContain("zq7");
+    }
 }

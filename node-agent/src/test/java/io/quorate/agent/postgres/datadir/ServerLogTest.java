@@ -199,4 +199,13 @@ class ServerLogTest {
                 .asString()
                 .contains("pg_rewind replaces");
     }
+
+    @Test
+    void a_tail_has_no_secret_even_if_it_begins_within_an_entry() throws IOException {
+        for (int count : new int[] {1, 500, 10_000}) {
+            ServerLog.Mark mark = log.mark();
+            append(file, "DETAIL:  The failed archive command was: " + "zq7 ".repeat(count) + "\n" + OLD);
+            assertThat(log.describeTailSince(mark)).contains("former").doesNotContain("zq7");
+        }
+    }
 }

@@ -55,6 +55,6 @@ class RestoreCommandTest {
         assertThat(NodeSettings.refusals(settings, 2))
                 .singleElement()
                 .asString()
-                .contains('"' + value + '"', "standby.restore_command", "%f and %p");
+                .contains('"' + value.replaceFirst(" .*", " (hidden)") + '"', "standby.restore_command", "%f and %p");
     }
 }

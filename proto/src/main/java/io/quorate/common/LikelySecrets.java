@@ -1,4 +1,4 @@
-package io.quorate.agent.adoption;
+package io.quorate.common;
 
 import java.util.Optional;
 import java.util.Set;
@@ -6,8 +6,8 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * Detects values in a server's configuration that appear to be secrets. Every user with read access can see the
- * cluster-wide settings, and they are stored in the Raft log of every node, including witnesses. False positives are
+ * Detects values in a server's configuration that appear to be secrets. The
+ * cluster-wide settings are stored in the Raft log of every node, including witnesses. False positives are
  * preferred, because an operator can still make such a setting cluster-wide explicitly.
  */
 public final class LikelySecrets {

@@ -1,4 +1,4 @@
-package io.quorate.agent.adoption;
+package io.quorate.common;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
