@@ -95,11 +95,8 @@ public final class HaproxyCommand implements Callable<Integer> {
         if (!UriCommand.knowsNodes(status, invocation)) {
             return ExitCode.NO_QUORUM;
         }
-        HaproxyText haproxy = new HaproxyText(status, host -> switch (dns) {
-            case "auto" -> DnsName.find(host);
-            case "on" -> Optional.of(new DnsName(host, false));
-            default -> Optional.empty();
-        });
+        HaproxyText haproxy = new HaproxyText(
+                status, host -> dns.equals("auto") ? HaproxyHost.find(host) : HaproxyHost.of(host, dns.equals("on")));
         if (!haproxy.closedNodes().isEmpty()) {
             invocation.progress(
                     "clusterctl: refused: HAProxy would be unable to reach the health checks of "

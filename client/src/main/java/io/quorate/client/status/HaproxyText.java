@@ -31,7 +31,8 @@ final class HaproxyText {
                 srvtcpka-idle 10s
                 srvtcpka-intvl 5s
                 srvtcpka-cnt 4
-                default-server init-addr last,libc,none
+                # An unresolved name gets an address that TCP rejects. With "none", the agent check would ask this host.
+                default-server init-addr last,libc,255.255.255.255
 
             listen primary
                 bind %2$s
@@ -87,7 +88,7 @@ final class HaproxyText {
 
     private final ClusterStatus status;
     private final List<MemberStatus> nodes;
-    private final Map<String, Optional<DnsName>> names = new TreeMap<>();
+    private final Map<String, HaproxyHost> names = new TreeMap<>();
 
     /**
      * Selects the servers behind the port for the standbys.
@@ -96,12 +97,8 @@ final class HaproxyText {
      */
     record Reads(Optional<String> maxLag, boolean fallsBackToPrimary) {}
 
-    /**
-     * Looks up the host names of the data nodes.
-     *
-     * @param dns returns the name that HAProxy should follow for a host name, or empty to resolve it only at the start
-     */
-    HaproxyText(ClusterStatus status, Function<String, Optional<DnsName>> dns) {
+    /** Looks up the host names of the data nodes with the given function. */
+    HaproxyText(ClusterStatus status, Function<String, HaproxyHost> dns) {
         this.status = status;
         this.nodes = status.getMembersList().stream()
                 .filter(node -> node.getMember().getKind() == MemberKind.MEMBER_KIND_DATA)
@@ -115,7 +112,7 @@ final class HaproxyText {
     /** Returns the host names that HAProxy resolves only at its start, as it does with every separate address of a check. */
     List<String> fixedNames() {
         return names.entrySet().stream()
-                .filter(name -> name.getValue().isEmpty()
+                .filter(name -> !name.getValue().isFollowed()
                         || nodes.stream().anyMatch(node -> otherHost(node, "").equals(name.getKey())))
                 .map(Map.Entry::getKey)
                 .toList();
@@ -161,7 +158,7 @@ final class HaproxyText {
                                         + http(node).port() + tls(node),
                                 "&drain=" + reads.maxLag().orElse("16MB")))
                         .collect(Collectors.joining()),
-                names.values().stream().anyMatch(Optional::isPresent) ? RESOLVERS : "");
+                names.values().stream().anyMatch(HaproxyHost::isFollowed) ? RESOLVERS : "");
     }
 
     /** Returns the rules that apply while every standby is down or drained. Only {@code use-server} reaches a drained server. */
@@ -177,16 +174,9 @@ final class HaproxyText {
                 : toLagging;
     }
 
-    /**
-     * Returns the address of a server. A name that HAProxy follows gets its first address from DNS too. Otherwise a name
-     * that is only in /etc/hosts would work at first, and fail weeks later.
-     */
     private String target(Endpoint address) {
-        return names.getOrDefault(address.host(), Optional.empty())
-                .map(dns -> new Endpoint(dns.name(), address.port())
-                        + " resolvers dns init-addr none resolve-opts allow-dup-ip resolve-prefer "
-                        + (dns.isIpv6() ? "ipv6" : "ipv4"))
-                .orElse(address.toString());
+        HaproxyHost host = names.get(address.host());
+        return host == null ? address.toString() : host.server(address.port());
     }
 
     private static Endpoint postgres(MemberStatus node) {

@@ -18,7 +18,7 @@ class HaproxyTextTest {
         node("n3", "");
         node("n4", "").getMemberBuilder().setKind(MemberKind.MEMBER_KIND_WITNESS);
 
-        assertThat(new HaproxyText(status.build(), host -> Optional.empty()).closedNodes())
+        assertThat(new HaproxyText(status.build(), host -> new HaproxyHost(host, false, false)).closedNodes())
                 .containsExactly("n2", "n3");
     }
 
@@ -27,15 +27,15 @@ class HaproxyTextTest {
         node("n1", "").setReachable(false);
         node("n2", "https://admin2:8010");
 
-        HaproxyText haproxy = new HaproxyText(status.build(), host -> Optional.empty());
+        HaproxyText haproxy = new HaproxyText(status.build(), host -> new HaproxyHost(host, false, false));
 
         assertThat(haproxy.closedNodes()).isEmpty();
         assertThat(haproxy.assumedNodes()).containsExactly("n1");
         assertThat(haproxy.text("a:1", "a:2", new HaproxyText.Reads(Optional.empty(), false)))
                 .contains(
-                        "server n1 n1:5432 agent-port 8010 ",
-                        "server n1 n1:8010 check-ssl",
-                        "server n2 n2:5432 agent-addr admin2 agent-port 8010 ");
+                        "server n1 ipv4@n1:5432 agent-port 8010 ",
+                        "server n1 ipv4@n1:8010 check-ssl",
+                        "server n2 ipv4@n2:5432 agent-addr admin2 agent-port 8010 ");
     }
 
     @Test
@@ -43,15 +43,13 @@ class HaproxyTextTest {
         node("n1", "http://n1:8008");
         node("n2", "http://n2:8008");
         node("10.0.0.3", "http://10.0.0.3:8008");
-        HaproxyText haproxy = new HaproxyText(
-                status.build(),
-                host -> host.equals("n2") ? Optional.empty() : Optional.of(new DnsName(host + ".test", false)));
+        HaproxyText haproxy = new HaproxyText(status.build(), host -> new HaproxyHost(host, false, !host.equals("n2")));
 
         assertThat(haproxy.fixedNames()).containsExactly("n2");
         assertThat(haproxy.text("a:1", "a:2", new HaproxyText.Reads(Optional.empty(), false)))
                 .contains(
-                        "n1.test:5432 resolvers dns",
-                        "n1.test:8008 resolvers dns",
+                        "ipv4@n1:5432 resolvers dns",
+                        "ipv4@n1:8008 resolvers dns",
                         "n2:5432 agent-port",
                         "10.0.0.3:5432 agent-port");
     }
@@ -60,10 +58,10 @@ class HaproxyTextTest {
     void haproxy_drops_root_notices_lost_hosts_and_obeys_the_options_for_reads() {
         node("n1", "http://n1:8008");
 
-        assertThat(new HaproxyText(status.build(), host -> Optional.empty())
+        assertThat(new HaproxyText(status.build(), host -> new HaproxyHost(host, false, false))
                         .text("a:1", "a:2", new HaproxyText.Reads(Optional.of("1GB"), true)))
                 .contains("user haproxy", "srvtcpka-idle", "tcp-ut", "delayed=false&drain=1GB", "use_backend primary")
-                .doesNotContain("resolvers", "use-server n1 if { nbsrv");
+                .doesNotContain("resolvers", "libc,none", "use-server n1 if { nbsrv");
     }
 
     private MemberStatus.Builder node(String name, String url) {

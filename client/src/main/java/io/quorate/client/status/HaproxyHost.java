@@ -1,0 +1,76 @@
+package io.quorate.client.status;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Describes how HAProxy resolves a host name. Its own resolver uses neither /etc/hosts nor search domains, and it disables
+ * a server whose name it cannot resolve.
+ *
+ * @param isIpv6 whether the name has only IPv6 addresses
+ * @param isFollowed whether HAProxy follows the name in DNS, or resolves it only at its start
+ */
+record HaproxyHost(String name, boolean isIpv6, boolean isFollowed) {
+    /** Returns the name as it is, with the address family that this host finds for it. */
+    static HaproxyHost of(String host, boolean isFollowed) {
+        List<String> addresses = getent("ahosts", "--", host);
+        return new HaproxyHost(
+                host,
+                !addresses.isEmpty() && addresses.stream().noneMatch(word -> word.matches("[0-9.]+")),
+                isFollowed);
+    }
+
+    /** Returns a followed name with its search domain if DNS has an address that this host uses for it. */
+    static HaproxyHost find(String host) {
+        HaproxyHost fixed = of(host, false);
+        List<String> answer = inDns(host);
+        if (answer.size() < 3 || !getent("ahosts", "--", host).contains(answer.get(0))) {
+            return fixed;
+        }
+        // An alias is kept, because it may point to another host later. It is probably in the domain of its target.
+        String canonical = answer.get(2);
+        return Stream.of(
+                        canonical.startsWith(host + ".") ? canonical : host,
+                        host + canonical.replaceFirst("^[^.]*", ""))
+                .filter(name -> name.matches("[\\w.-]+")
+                        && inDns(name.replaceFirst("\\.?$", ".")).contains(answer.get(0)))
+                .findFirst()
+                .map(name -> new HaproxyHost(name, fixed.isIpv6, true))
+                .orElse(fixed);
+    }
+
+    /**
+     * Returns the address and options of a {@code server} line. Without the address family, HAProxy silently ignores
+     * {@code tcp-ut}. A followed name gets its first address from DNS too, because a name that HAProxy's host has only in
+     * /etc/hosts would otherwise work at first, and fail weeks later.
+     */
+    String server(int port) {
+        String family = isIpv6 ? "ipv6" : "ipv4";
+        return family + "@" + name + ":" + port
+                + (isFollowed
+                        ? " resolvers dns init-addr 255.255.255.255 resolve-opts allow-dup-ip resolve-prefer " + family
+                        : "");
+    }
+
+    private static List<String> inDns(String name) {
+        return getent("-s", "dns", "ahosts", "--", name);
+    }
+
+    /** Returns the words of the output, which begins with an address, a socket type and the canonical name. */
+    private static List<String> getent(String... arguments) {
+        try {
+            Process process = new ProcessBuilder(Stream.concat(Stream.of("getent"), Stream.of(arguments))
+                            .toList())
+                    .redirectErrorStream(true)
+                    .start();
+            String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+            return process.onExit().join().exitValue() == 0 ? List.of(output.split("\\s+", -1)) : List.of();
+        } catch (IOException notInstalled) {
+            // The command warns about each name that could not be confirmed.
+            return List.of();
+        }
+    }
+}
