@@ -128,6 +128,21 @@ source:
   # With true, connections to the source need TLS with channel binding. Otherwise they use it if the source offers it.
   # Unit: true or false. Default: false.
   require_tls: false
+  # The certificate authorities against which the source's certificate is verified, like libpq's sslrootcert. It implies TLS.
+  # Unit: absolute path. Default: none, the source's certificate is not verified.
+  #ca_file: /etc/quorate/source-ca.crt
+  # With ca_file, true means sslmode=verify-full, and false means sslmode=verify-ca.
+  # Unit: true or false. Default: true.
+  verify_host_name: true
+  # The client certificate for the role quorate_replication, like libpq's sslcert.
+  # Unit: absolute path. Default: none.
+  #cert_file: /etc/quorate/source.crt
+  # The private key of that certificate, without a passphrase, like libpq's sslkey.
+  # Unit: absolute path. Default: none, the key is read from source.cert_file.
+  #key_file: /etc/quorate/source.key
+  # With true, a source that has not been verified gets the password in clear text if it asks for that, as LDAP does.
+  # Unit: true or false. Default: false.
+  allow_cleartext_password: false
   # The source's pgBackRest stanza, from which the nodes read backups and WAL.
   # Unit: name. Default: none.
   #stanza: west

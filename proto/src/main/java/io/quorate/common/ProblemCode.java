@@ -60,6 +60,11 @@ public enum ProblemCode {
                     "keep the applications away from that host, and stop it or run 'clusterctl standby-cluster demote' on its cluster; if the two are meant to be independent, run 'clusterctl standby-cluster forget'",
                     "clusterctl standby-cluster demote",
                     "clusterctl standby-cluster forget")),
+    SOURCE_CLEARTEXT_PASSWORD(
+            ProblemSeverity.ADVICE,
+            "a source host that has not been verified asks for the password in clear text",
+            Hint.of(
+                    "use scram-sha-256 for quorate_replication on that host. Otherwise, on a standby cluster, repeat 'clusterctl standby-cluster demote' with sslmode=verify-full or allow_cleartext_password=true in --source; after a promotion, run 'clusterctl standby-cluster forget'")),
     SOURCE_UNAVAILABLE(
             ProblemSeverity.NO_PRIMARY,
             "the standby cluster finds no primary among its source hosts",

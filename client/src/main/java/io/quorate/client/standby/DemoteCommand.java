@@ -41,7 +41,8 @@ final class DemoteCommand implements Callable<Integer> {
             names = "--source",
             required = true,
             paramLabel = "CONNINFO",
-            description = "Hosts to follow, such as 'host=db1,db2,db3 port=5432'. No password is needed.")
+            description =
+                    "Hosts to follow, such as 'host=db1,db2,db3 port=5432'. No password is needed. If sslmode, sslrootcert, sslcert or sslkey is omitted, the value for the previous source stays.")
     private String source = "";
 
     @Option(

@@ -2,6 +2,8 @@ package io.quorate.consensus.codec;
 
 import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.model.Source;
+import io.quorate.consensus.model.SourceLogin;
+import io.quorate.consensus.model.SourceLogin.ClearText;
 import io.quorate.consensus.model.SourceServer;
 import io.quorate.consensus.model.StandbyCluster;
 import io.quorate.proto.v1.ClusterCommand;
@@ -27,12 +29,25 @@ public final class SourceCodec {
     }
 
     static io.quorate.proto.v1.Source toProto(Source source) {
-        return io.quorate.proto.v1.Source.newBuilder()
+        var message = io.quorate.proto.v1.Source.newBuilder()
                 .addAllHosts(source.hosts())
                 .setRequiresTls(source.requiresTls())
                 .setStanza(source.stanza())
-                .setRepository(source.repository())
-                .build();
+                .setRepository(source.repository());
+        SourceLogin login = source.login();
+        if (!login.equals(SourceLogin.UNSPECIFIED)) {
+            var fields = io.quorate.proto.v1.SourceLogin.newBuilder()
+                    .setVerification(io.quorate.proto.v1.SourceLogin.Verification.valueOf(
+                            "VERIFICATION_" + login.verification()))
+                    .setRootCertificate(login.rootCertificate())
+                    .setCertificate(login.certificate())
+                    .setKey(login.key());
+            if (login.clearText() != ClearText.UNSPECIFIED) {
+                fields.setAllowsClearText(login.clearText() == ClearText.ALLOWED);
+            }
+            message.setLogin(fields);
+        }
+        return message.build();
     }
 
     private static io.quorate.proto.v1.SourceServer toProto(SourceServer server) {
@@ -78,9 +93,23 @@ public final class SourceCodec {
                 Fields.optional(message.hasDemotedAt(), message.getDemotedAt(), ModelCodec::fromProto));
     }
 
-    static Source fromProto(io.quorate.proto.v1.Source message) {
+    static Source fromProto(io.quorate.proto.v1.Source message) throws CodecException {
         return new Source(
-                message.getHostsList(), message.getRequiresTls(), message.getStanza(), message.getRepository());
+                message.getHostsList(),
+                message.getRequiresTls(),
+                message.getStanza(),
+                message.getRepository(),
+                message.hasLogin() ? login(message.getLogin()) : SourceLogin.UNSPECIFIED);
+    }
+
+    private static SourceLogin login(io.quorate.proto.v1.SourceLogin message) throws CodecException {
+        ClearText specified = message.getAllowsClearText() ? ClearText.ALLOWED : ClearText.REFUSED;
+        return new SourceLogin(
+                Fields.constant("verification", SourceLogin.Verification.values(), message.getVerification()),
+                message.getRootCertificate(),
+                message.getCertificate(),
+                message.getKey(),
+                message.hasAllowsClearText() ? specified : ClearText.UNSPECIFIED);
     }
 
     private static SourceServer fromProto(io.quorate.proto.v1.SourceServer message) throws CodecException {

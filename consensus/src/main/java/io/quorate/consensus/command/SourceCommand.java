@@ -2,6 +2,7 @@ package io.quorate.consensus.command;
 
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Source;
+import io.quorate.consensus.model.SourceLogin;
 import io.quorate.consensus.model.SourceServer;
 import java.util.List;
 
@@ -9,6 +10,11 @@ import java.util.List;
 public sealed interface SourceCommand extends ClusterCommand.Standby {
     /** The first format version that supports standby clusters. */
     int FORMAT = 10;
+
+    /** Returns the first format version that can record the source. */
+    static int formatOf(Source source) {
+        return source.login().equals(SourceLogin.UNSPECIFIED) ? FORMAT : SourceLogin.FORMAT;
+    }
 
     /** Returns the last epoch that the proposer knew, so that a delayed command is rejected. */
     Epoch lastEpoch();
@@ -28,7 +34,12 @@ public sealed interface SourceCommand extends ClusterCommand.Standby {
      *
      * @param sourceHasPrimary true if the source accepts writes already, so that it waits for no shutdown checkpoint
      */
-    record Follow(Epoch lastEpoch, Source source, boolean sourceHasPrimary) implements SourceCommand {}
+    record Follow(Epoch lastEpoch, Source source, boolean sourceHasPrimary) implements SourceCommand {
+        @Override
+        public int formatVersion() {
+            return formatOf(source);
+        }
+    }
 
     /** Records the source host from which the nodes stream, or which can take over in a demotion. */
     record Report(Epoch lastEpoch, long systemIdentifier, SourceServer server) implements SourceCommand {}

@@ -10,7 +10,11 @@ import java.util.List;
  * @param stanza the source's pgBackRest stanza, which is only read; empty if there is none
  * @param repository the directory with that stanza; empty if pgBackRest's configuration file names the repository
  */
-public record Source(List<String> hosts, boolean requiresTls, String stanza, String repository) {
+public record Source(List<String> hosts, boolean requiresTls, String stanza, String repository, SourceLogin login) {
+    public Source(List<String> hosts, boolean requiresTls, String stanza, String repository) {
+        this(hosts, requiresTls, stanza, repository, SourceLogin.UNSPECIFIED);
+    }
+
     /** Stands for the source wherever the upstream of a standby is named. */
     public static final NodeId NODE = new NodeId("source-cluster");
 
@@ -18,5 +22,19 @@ public record Source(List<String> hosts, boolean requiresTls, String stanza, Str
 
     public Source {
         hosts = hosts.stream().distinct().sorted().toList();
+        requiresTls |= login.verifies();
+    }
+
+    public Source with(SourceLogin other) {
+        return new Source(hosts, requiresTls, stanza, repository, other);
+    }
+
+    public Source requiringTls() {
+        return new Source(hosts, true, stanza, repository, login);
+    }
+
+    /** Returns the value of libpq's {@code sslmode}. */
+    public String sslMode() {
+        return login.sslMode(requiresTls);
     }
 }

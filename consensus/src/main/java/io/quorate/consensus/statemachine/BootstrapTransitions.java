@@ -52,16 +52,20 @@ final class BootstrapTransitions {
         }
         boolean hasPlacement = command.members().stream()
                 .anyMatch(member -> !member.placement().equals(Placement.DEFAULT));
+        int format = command.source()
+                .map(SourceCommand::formatOf)
+                .orElse(hasPlacement ? ClusterCommand.SITES_FORMAT : state.formatVersion());
         return Transition.applied(state.change()
                 .cluster(command.cluster())
                 .standby(command.source()
                         .map(source -> new StandbyCluster(StandbyCluster.Phase.FOLLOWING, source, Epoch.NONE)))
-                .formatVersion(
-                        command.source().isPresent()
-                                ? SourceCommand.FORMAT
-                                : hasPlacement ? ClusterCommand.SITES_FORMAT : state.formatVersion())
+                .formatVersion(format)
                 .members(command.members())
-                .settings(command.settings())
+                // Other new clusters get this default when they switch to that format.
+                .settings(
+                        format >= ClusterCommand.DEGRADED_FORMAT
+                                ? command.settings().withDegradedSwitchover(true)
+                                : command.settings())
                 .build());
     }
 

@@ -31,6 +31,7 @@ import io.quorate.consensus.model.ReasonFields.Flag;
 import io.quorate.consensus.model.ScheduledOperations;
 import io.quorate.consensus.model.SettingsVersion;
 import io.quorate.consensus.model.SitePolicy;
+import io.quorate.consensus.model.SourceLogin;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.SyncSet;
 import io.quorate.consensus.model.Timeline;
@@ -272,6 +273,13 @@ public final class CommandSamples {
                 "found-with-source",
                 new ClusterCommand.FoundCluster(
                         "orders", List.of(data(NODE_A)), ClusterSettings.DEFAULT, Optional.of(ClusterStates.SOURCE)));
+        samples.put(
+                "follow-verified-source",
+                new SourceCommand.Follow(
+                        EPOCH,
+                        ClusterStates.SOURCE.with(new SourceLogin(
+                                SourceLogin.Verification.FULL, "/ca", "/crt", "/key", SourceLogin.ClearText.REFUSED)),
+                        true));
         samples.put("follow-source", new SourceCommand.Follow(EPOCH, ClusterStates.SOURCE, true));
         samples.put(
                 "record-source",

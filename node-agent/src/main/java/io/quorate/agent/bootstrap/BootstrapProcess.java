@@ -7,6 +7,7 @@ import io.quorate.agent.recovery.RecoveryFiles;
 import io.quorate.agent.transport.AgentTransport;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.SourceLogin;
 import io.quorate.consensus.ratis.LogStartException;
 import io.quorate.consensus.ratis.RaftDirectory;
 import java.io.IOException;
@@ -226,10 +227,15 @@ public final class BootstrapProcess {
     private BootstrapResult bootstrap(
             BootstrapFacts facts, ProbeResponder responder, BootstrapClaims claims, boolean isBootstrap)
             throws LogStartException, InterruptedException {
+        int minFormat = config.source().isPresent() && facts.mayBootstrap() ? SourceLogin.FORMAT : 0;
         BootstrapServer server;
         try {
             server = BootstrapServer.start(
-                    config.listen().api(), responder, transport, new BootstrapJoinService(config, responder));
+                    config.listen().api(),
+                    responder,
+                    minFormat,
+                    transport,
+                    new BootstrapJoinService(config, responder));
         } catch (IOException e) {
             return new BootstrapResult.Refused(
                     "listen.api: could not listen on " + config.listen().api() + ": "
@@ -238,7 +244,7 @@ public final class BootstrapProcess {
         }
         boolean isBootstrapped = false;
         try (VoterProbes probes = new VoterProbes(
-                config.cluster(), config.node(), claims.ownId(), others, timing.probeTimeout(), transport)) {
+                config.cluster(), config.node(), claims.ownId(), others, timing.probeTimeout(), transport, minFormat)) {
             boolean isByJoinToken = !isBootstrap && isBootstrapRequested(facts.tokenRecord());
             BootstrapRounds rounds = new BootstrapRounds(facts, timing, sleeper, isByJoinToken, others, probes, claims);
             BootstrapDecision decision = rounds.decide();

@@ -10,11 +10,13 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
+import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.quorate.agent.api.NetworkThreads;
 import io.quorate.agent.config.Address;
 import io.quorate.agent.transport.AgentTransport;
+import io.quorate.consensus.model.ClusterState;
 import io.quorate.proto.v1.PeerServiceGrpc;
 import io.quorate.proto.v1.ProbeReply;
 import io.quorate.proto.v1.ProbeRequest;
@@ -42,18 +44,23 @@ final class BootstrapServer {
     /**
      * Starts the server, which is listening when this method returns.
      *
+     * @param minFormat the Raft log format that each voter needs to read the first command, or 0 for any
      * @param joins the services for machines that join during the bootstrap; their requests are too rare to need a
      *     separate thread
      */
     static BootstrapServer start(
-            Address address, ProbeResponder responder, AgentTransport transport, BindableService... joins)
+            Address address,
+            ProbeResponder responder,
+            int minFormat,
+            AgentTransport transport,
+            BindableService... joins)
             throws IOException {
         NetworkThreads threads = new NetworkThreads();
         try {
             NettyServerBuilder builder = transport
                     .protect(threads.builder(address.toSocketAddress()))
-                    .addService(
-                            ServerInterceptors.intercept(new ProbeService(responder), new RemoteAddressInterceptor()))
+                    .addService(ServerInterceptors.intercept(
+                            new ProbeService(responder, minFormat), new RemoteAddressInterceptor()))
                     // Responses come from memory, so no separate thread is needed.
                     .directExecutor();
             List.of(joins).forEach(builder::addService);
@@ -92,15 +99,26 @@ final class BootstrapServer {
 
     private static final class ProbeService extends PeerServiceGrpc.PeerServiceImplBase {
         private final ProbeResponder responder;
+        private final int minFormat;
 
-        private ProbeService(ProbeResponder responder) {
+        private ProbeService(ProbeResponder responder, int minFormat) {
+            this.minFormat = minFormat;
             this.responder = responder;
         }
 
         @Override
         public void probe(ProbeRequest request, StreamObserver<ProbeReply> reply) {
+            if (!request.getClaimant().isEmpty() && request.getFormatVersion() < minFormat) {
+                reply.onError(Status.FAILED_PRECONDITION
+                        .withDescription(
+                                "all nodes of a new standby cluster need its version of Quorate: upgrade this node")
+                        .asException());
+                return;
+            }
             responder.recordProbe(request, RemoteAddressInterceptor.KEY.get());
-            reply.onNext(responder.answer(request));
+            reply.onNext(responder.answer(request).toBuilder()
+                    .setFormatVersion(ClusterState.FORMAT_VERSION)
+                    .build());
             reply.onCompleted();
         }
     }

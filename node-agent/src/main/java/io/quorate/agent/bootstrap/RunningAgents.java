@@ -20,7 +20,7 @@ public final class RunningAgents {
         Map<NodeId, Address> addresses = new TreeMap<>();
         members.forEach(member -> addresses.put(member.id(), Address.parse(member.apiAddress())));
         try (VoterProbes probes = new VoterProbes(
-                config.cluster(), config.node(), "", addresses, BootstrapTiming.DEFAULT.probeTimeout(), transport)) {
+                config.cluster(), config.node(), "", addresses, BootstrapTiming.DEFAULT.probeTimeout(), transport, 0)) {
             return probes.probeAll().entrySet().stream()
                     .filter(answer -> answer.getValue() instanceof ProbeAnswer.Initialised)
                     .map(Map.Entry::getKey)

@@ -6,6 +6,7 @@ import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.quorate.agent.config.Address;
 import io.quorate.agent.transport.AgentTransport;
+import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.PeerServiceGrpc;
 import io.quorate.proto.v1.ProbeReply;
@@ -21,6 +22,7 @@ final class VoterProbes implements AutoCloseable {
     private final String cluster;
     private final ProbeRequest request;
     private final Duration timeout;
+    private final int minFormat;
     private final Map<NodeId, ManagedChannel> channels = new TreeMap<>();
 
     /**
@@ -28,6 +30,7 @@ final class VoterProbes implements AutoCloseable {
      *
      * @param claimant the random ID of this process
      * @param timeout how long a voter may take to respond
+     * @param minFormat the Raft log format that each voter needs to read the first command, or 0 for any
      */
     VoterProbes(
             String cluster,
@@ -35,12 +38,15 @@ final class VoterProbes implements AutoCloseable {
             String claimant,
             Map<NodeId, Address> others,
             Duration timeout,
-            AgentTransport transport) {
+            AgentTransport transport,
+            int minFormat) {
+        this.minFormat = minFormat;
         this.cluster = cluster;
         this.request = ProbeRequest.newBuilder()
                 .setCluster(cluster)
                 .setFrom(self.name())
                 .setClaimant(claimant)
+                .setFormatVersion(ClusterState.FORMAT_VERSION)
                 .build();
         this.timeout = timeout;
         others.forEach((node, address) -> channels.put(node, open(address, transport)));
@@ -80,7 +86,11 @@ final class VoterProbes implements AutoCloseable {
     private ProbeAnswer answer(NodeId node, ListenableFuture<ProbeReply> reply) throws InterruptedException {
         try {
             // This cannot block forever, because the call has its own deadline.
-            return ProbeAnswer.of(cluster, node, reply.get());
+            ProbeReply received = reply.get();
+            return !received.getInitialised() && received.getFormatVersion() < minFormat
+                    ? new ProbeAnswer.None(
+                            "runs an earlier version of Quorate, which must be upgraded for a new standby cluster")
+                    : ProbeAnswer.of(cluster, node, received);
         } catch (ExecutionException e) {
             return new ProbeAnswer.None(reason(Status.fromThrowable(e)));
         }

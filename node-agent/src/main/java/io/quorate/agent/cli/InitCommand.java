@@ -222,7 +222,7 @@ final class InitCommand implements Callable<Integer> {
         if (plan.isNew() && obstacles.isEmpty()) {
             obstacles = StartChecks.unsupportedVersion(plan.config()).stream().toList();
         }
-        if (source.isPresent() && !source.equals(plan.config().source())) {
+        if (source.isPresent() && !standby.matches(source.get(), plan.config().source())) {
             obstacles = List.of(file
                     + " exists, and has another source than --source: remove the file (and repeat an import with --source), or give it the settings "
                     + StandbyClusterOptions.settings(source.get()));
@@ -239,6 +239,11 @@ final class InitCommand implements Callable<Integer> {
                 && source.isEmpty()
                 && plan.config().postgres().isPresent()) {
             own.putAll(slotsByConsumer(plan.config()));
+        }
+        if (plan.config().source().isPresent()) {
+            own.putAll(tlsForSource(plan));
+        }
+        if (plan.isNew()) {
             wanted = new NodeFile(cluster, wanted.node(), named, Map.of(), wanted.locations(), own);
             plan = NodeFilePlan.of(file, wanted, context.environment());
         }
@@ -260,6 +265,25 @@ final class InitCommand implements Callable<Integer> {
                     .store("replication.password", password.getBytes(StandardCharsets.UTF_8));
         }
         return refusals;
+    }
+
+    /** Returns the setting that requires TLS if the source supports that, and otherwise warns of what is not protected. */
+    private Map<String, String> tlsForSource(NodeFilePlan plan)
+            throws NewSecrets.RefusedException, InterruptedException {
+        Source source = plan.config().source().orElseThrow();
+        if (plan.isNew()
+                && standby.leavesTlsOpen()
+                && SourcePreflight.supportsTls(
+                        source,
+                        standby.password(
+                                context.environment(),
+                                plan.config().directories().secrets()))) {
+            script.messages().println("set source.require_tls to true, because all source hosts support it");
+            return StandbyClusterOptions.settings(source.requiringTls());
+        }
+        SourcePreflight.warnings(source)
+                .forEach(text -> spec.commandLine().getErr().println("warning: " + text));
+        return Map.of();
     }
 
     /** Returns the slot settings that follow from the clients of the running server, which may be gone later. */

@@ -5,6 +5,9 @@ import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.Secrets;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.consensus.model.Source;
+import io.quorate.consensus.model.SourceLogin;
+import io.quorate.consensus.model.SourceLogin.ClearText;
+import io.quorate.consensus.model.SourceLogin.Verification;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
@@ -20,7 +23,7 @@ final class StandbyClusterOptions {
             names = "--source",
             paramLabel = "CONNINFO",
             description =
-                    "Create a standby cluster that follows these hosts, such as 'host=db1,db2,db3 port=5432'. Give 'init' the password of the source's role quorate_replication in PGPASSWORD or in the string.")
+                    "Create a standby cluster that follows these hosts, such as 'host=db1,db2,db3 port=5432'. The string can have sslmode, sslrootcert, sslcert and sslkey. Give 'init' the password of the source's role quorate_replication in PGPASSWORD or in the string.")
     private @Nullable String conninfo;
 
     @Option(
@@ -50,6 +53,18 @@ final class StandbyClusterOptions {
         }
     }
 
+    /** Returns true if there is a source, and the operator has left it to Quorate whether to require TLS. */
+    boolean leavesTlsOpen() {
+        return conninfo != null && ConnectionString.parse(conninfo).leavesTlsOpen();
+    }
+
+    /** Returns true if the file has this source, to which an earlier run may have added the requirement of TLS. */
+    boolean matches(Source given, Optional<Source> configured) {
+        return configured
+                .filter(other -> other.equals(given) || (leavesTlsOpen() && other.equals(given.requiringTls())))
+                .isPresent();
+    }
+
     /** Returns the settings for the agent configuration file. */
     static Map<String, String> settings(Source source) {
         Map<String, String> settings = new TreeMap<>(Map.of(
@@ -61,6 +76,12 @@ final class StandbyClusterOptions {
                 source.stanza(),
                 "source.repository",
                 source.repository()));
+        SourceLogin login = source.login();
+        settings.put("source.ca_file", login.rootCertificate());
+        settings.put("source.verify_host_name", login.verification() == Verification.CA ? "false" : "");
+        settings.put("source.cert_file", login.certificate());
+        settings.put("source.key_file", login.key());
+        settings.put("source.allow_cleartext_password", login.clearText() == ClearText.ALLOWED ? "true" : "");
         settings.values().removeIf(String::isEmpty);
         return settings;
     }

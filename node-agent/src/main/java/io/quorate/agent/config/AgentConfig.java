@@ -13,6 +13,9 @@ import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Source;
+import io.quorate.consensus.model.SourceLogin;
+import io.quorate.consensus.model.SourceLogin.ClearText;
+import io.quorate.consensus.model.SourceLogin.Verification;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -88,7 +91,21 @@ public record AgentConfig(
                         ConnectionString.hostList(hosts),
                         specified.containsKey(Schema.SOURCE_REQUIRE_TLS.path()),
                         stanza,
-                        stanza.isEmpty() ? "" : specified.getOrDefault(Schema.SOURCE_REPOSITORY.path(), "")));
+                        stanza.isEmpty() ? "" : specified.getOrDefault(Schema.SOURCE_REPOSITORY.path(), ""),
+                        sourceLogin()));
+    }
+
+    private SourceLogin sourceLogin() {
+        String root = specified.getOrDefault(Schema.SOURCE_CA_FILE.path(), "");
+        String certificate = specified.getOrDefault(Schema.SOURCE_CERT_FILE.path(), "");
+        Verification verification =
+                specified.containsKey(Schema.SOURCE_VERIFY_NAME.path()) ? Verification.CA : Verification.FULL;
+        return new SourceLogin(
+                root.isEmpty() ? Verification.NONE : verification,
+                root,
+                certificate,
+                certificate.isEmpty() ? "" : specified.getOrDefault(Schema.SOURCE_KEY_FILE.path(), certificate),
+                specified.containsKey(Schema.SOURCE_CLEAR_TEXT.path()) ? ClearText.ALLOWED : ClearText.REFUSED);
     }
 
     /** Returns a copy of this configuration with a different lease directory. */

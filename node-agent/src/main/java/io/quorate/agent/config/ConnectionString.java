@@ -3,8 +3,12 @@ package io.quorate.agent.config;
 import io.quorate.agent.backup.model.BackupPlan;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.consensus.model.Source;
+import io.quorate.consensus.model.SourceLogin;
+import io.quorate.consensus.model.SourceLogin.ClearText;
+import io.quorate.consensus.model.SourceLogin.Verification;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,12 +29,20 @@ public final class ConnectionString {
     private static final Pattern HOST = Pattern.compile("(\\[.*]|[^:]*):?(.*)");
     private static final int MAX_LENGTH = 8192;
     private static final int MAX_HOSTS = 16;
+
+    /** The only keyword that libpq does not have. */
+    public static final String CLEAR_TEXT = "allow_cleartext_password";
+
     private static final Set<String> KEYWORDS = new TreeSet<>(Set.of(
             "host",
             "port",
             "user",
             "password",
             "sslmode",
+            "sslrootcert",
+            "sslcert",
+            "sslkey",
+            CLEAR_TEXT,
             "dbname",
             "target_session_attrs",
             "connect_timeout",
@@ -86,17 +98,59 @@ public final class ConnectionString {
 
     /** Returns the source that this string names, or fails with an IllegalArgumentException if an option cannot be honored. */
     public Source toSource(String stanza, String repository) {
+        return toSource(stanza, repository, Source.NONE);
+    }
+
+    /** Works like {@link #toSource(String, String)}, but keeps the TLS options of the previous source that the string omits. */
+    public Source toSource(String stanza, String repository, Source previous) {
         if (!KEYWORDS.containsAll(values.keySet())) {
             throw new IllegalArgumentException(
                     "the connection string has an unsupported keyword: expected only " + String.join(", ", KEYWORDS));
         }
-        requireOneOf(
-                "sslmode",
-                "prefer|require",
-                "prefer, or require, which authenticates the server through channel binding");
-        Source source = new Source(hosts(), value("sslmode").equals(Optional.of("require")), stanza, repository);
+        requireOneOf("sslmode", "prefer|require|verify-ca|verify-full", "prefer, require, verify-ca or verify-full");
+        requireOneOf(CLEAR_TEXT, "true|false", "true or false");
+        Stream.of("sslrootcert", "sslcert", "sslkey")
+                .forEach(keyword -> requireOneOf(keyword, "/\\P{Cc}*", "an absolute path"));
+        String mode = value("sslmode").orElse(previous.sslMode());
+        Source source = new Source(hosts(), !mode.equals("prefer"), stanza, repository, login(mode, previous));
         Optional<BackupPlan> unused = BackupPlan.ofSource(source, Map.of());
         return source;
+    }
+
+    /** Returns true if the operator has left it to Quorate whether to require TLS. */
+    public boolean leavesTlsOpen() {
+        return value("sslmode").isEmpty() && !value(CLEAR_TEXT).equals(Optional.of("true"));
+    }
+
+    private SourceLogin login(String mode, Source previous) {
+        SourceLogin before = previous.login();
+        Verification verification = switch (mode) {
+            case "verify-ca" -> Verification.CA;
+            case "verify-full" -> Verification.FULL;
+            default -> Verification.NONE;
+        };
+        String certificate = path("sslcert", before.certificate());
+        // Other hosts do not inherit the permission to ask for the password.
+        boolean isSame = previous.hosts().containsAll(hosts()) && mode.equals(previous.sslMode());
+        SourceLogin login = new SourceLogin(
+                verification,
+                path("sslrootcert", verification == Verification.NONE ? "" : before.rootCertificate()),
+                certificate,
+                path("sslkey", certificate.isEmpty() ? "" : before.key()),
+                value(CLEAR_TEXT)
+                        .map(text -> text.equals("true") ? ClearText.ALLOWED : ClearText.REFUSED)
+                        .orElse(isSame ? before.clearText() : ClearText.REFUSED));
+        if (login.verifies() == login.rootCertificate().isEmpty()) {
+            throw new IllegalArgumentException("sslrootcert and sslmode=verify-ca or verify-full require each other");
+        }
+        if (certificate.isEmpty() != login.key().isEmpty()) {
+            throw new IllegalArgumentException("sslcert and sslkey require each other");
+        }
+        return login;
+    }
+
+    private String path(String keyword, String previous) {
+        return Path.of(values.getOrDefault(keyword, previous)).normalize().toString();
     }
 
     /** Fails with an IllegalArgumentException if the string names another user than the one with which the nodes replicate. */

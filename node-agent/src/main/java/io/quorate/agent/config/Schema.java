@@ -118,6 +118,15 @@ final class Schema {
             Setting.optional("source.hosts", Scope.SHARED, Format.ADDRESSES, "none, the cluster has its own primary");
     static final Setting<Boolean> SOURCE_REQUIRE_TLS =
             Setting.defaulted("source.require_tls", Scope.SHARED, Format.SWITCH, "false");
+    static final Setting<Path> SOURCE_CA_FILE = Setting.optional(
+            "source.ca_file", Scope.FILE, Format.PATH, "none, the source's certificate is not verified");
+    static final Setting<Boolean> SOURCE_VERIFY_NAME =
+            Setting.defaulted("source.verify_host_name", Scope.SHARED, Format.SWITCH, "true");
+    static final Setting<Path> SOURCE_CERT_FILE = Setting.optional("source.cert_file", Scope.FILE, Format.PATH, "none");
+    static final Setting<Path> SOURCE_KEY_FILE =
+            Setting.optional("source.key_file", Scope.FILE, Format.PATH, "none, the key is read from source.cert_file");
+    static final Setting<Boolean> SOURCE_CLEAR_TEXT =
+            Setting.defaulted("source.allow_cleartext_password", Scope.SHARED, Format.SWITCH, "false");
     static final Setting<String> SOURCE_STANZA = Setting.optional("source.stanza", Scope.SHARED, Format.STANZA, "none");
     static final Setting<Path> SOURCE_REPOSITORY = Setting.optional(
             "source.repository", Scope.FILE, Format.PATH, "the repository in pgBackRest's configuration file");
@@ -235,6 +244,11 @@ final class Schema {
             POSTGRES_OVERLOAD_TIMEOUT,
             SOURCE_HOSTS,
             SOURCE_REQUIRE_TLS,
+            SOURCE_CA_FILE,
+            SOURCE_VERIFY_NAME,
+            SOURCE_CERT_FILE,
+            SOURCE_KEY_FILE,
+            SOURCE_CLEAR_TEXT,
             SOURCE_STANZA,
             SOURCE_REPOSITORY,
             HOOKS_ON_ROLE_CHANGE,

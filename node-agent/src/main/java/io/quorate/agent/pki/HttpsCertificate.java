@@ -66,29 +66,40 @@ public final class HttpsCertificate {
         return now.equals(source) ? this : parse(now);
     }
 
-    static HttpsCertificate parse(Source source) throws IdentityException {
+    /** Reads a certificate and its key for another kind of connection. */
+    public static KeyManager keyManager(Path certificateFile, Path keyFile) throws IdentityException {
+        return keyManager(Source.read(certificateFile, keyFile));
+    }
+
+    private static NodeKeyManager keyManager(Source source) throws IdentityException {
         List<X509Certificate> chain = chain(source);
         PrivateKey key = key(source, chain.get(0).getPublicKey());
         if (!KeyFile.belongsTo(key, chain.get(0))) {
             throw mismatch(source);
         }
+        return new NodeKeyManager(key, chain.toArray(X509Certificate[]::new));
+    }
+
+    static HttpsCertificate parse(Source source) throws IdentityException {
+        NodeKeyManager keys = keyManager(source);
         try {
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(
-                    new KeyManager[] {new NodeKeyManager(key, chain.toArray(X509Certificate[]::new))},
-                    new TrustManager[0],
-                    null);
+            context.init(new KeyManager[] {keys}, new TrustManager[0], null);
             context.getServerSessionContext().setSessionCacheSize(MAX_SESSIONS);
-            return new HttpsCertificate(source, chain.get(0), context);
+            return new HttpsCertificate(source, keys.certificate(), context);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("TLS is not available, although every JDK must support it", e);
         }
     }
 
-    private static List<X509Certificate> chain(Source source) throws IdentityException {
-        Path file = source.certificateFile();
+    /** Reads the certificates of a PEM file, which must contain at least one. */
+    public static List<X509Certificate> certificatesIn(Path file) throws IdentityException {
+        return certificates(KeyFile.readText(file), file);
+    }
+
+    private static List<X509Certificate> certificates(String text, Path file) throws IdentityException {
         List<X509Certificate> chain = new ArrayList<>();
-        for (MatchResult block : blocks(source.certificateText(), file, "CERTIFICATE")) {
+        for (MatchResult block : blocks(text, file, "CERTIFICATE")) {
             try {
                 chain.add(KeyFile.certificate(Base64.getMimeDecoder().decode(block.group(2))));
             } catch (GeneralSecurityException | IllegalArgumentException e) {
@@ -99,6 +110,12 @@ public final class HttpsCertificate {
             throw new IdentityException(
                     "file " + file + " contains no certificate: expected PEM text with \"BEGIN CERTIFICATE\"");
         }
+        return chain;
+    }
+
+    private static List<X509Certificate> chain(Source source) throws IdentityException {
+        Path file = source.certificateFile();
+        List<X509Certificate> chain = certificates(source.certificateText(), file);
         String algorithm = chain.get(0).getPublicKey().getAlgorithm();
         if (!KeyFile.SIGNATURES.containsKey(algorithm)) {
             throw new IdentityException("the certificate in " + file + " has a key of type " + algorithm

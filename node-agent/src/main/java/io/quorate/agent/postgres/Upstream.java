@@ -7,6 +7,7 @@ import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Source;
+import io.quorate.consensus.model.SourceLogin;
 import io.quorate.consensus.transport.HostName;
 import java.util.Map;
 import java.util.Optional;
@@ -23,7 +24,19 @@ import java.util.Optional;
  * @param isStandby whether the node passes on the WAL of the primary. It keeps no replication slots for other nodes
  */
 public record Upstream(
-        NodeId node, String host, int port, Epoch epoch, boolean acceptsTls, long renewals, boolean isStandby) {
+        NodeId node,
+        String host,
+        int port,
+        Epoch epoch,
+        boolean acceptsTls,
+        long renewals,
+        boolean isStandby,
+        SourceLogin login) {
+    public Upstream(
+            NodeId node, String host, int port, Epoch epoch, boolean acceptsTls, long renewals, boolean isStandby) {
+        this(node, host, port, epoch, acceptsTls, renewals, isStandby, SourceLogin.DEFAULT);
+    }
+
     public Upstream(NodeId node, String host, int port, Epoch epoch, boolean acceptsTls, long renewals) {
         this(node, host, port, epoch, acceptsTls, renewals, false);
     }
@@ -54,12 +67,10 @@ public record Upstream(
     /** Returns a data member's server with the given epoch, whether or not there is a primary. */
     public static Upstream of(NodeId node, ClusterState state, Map<NodeId, SeenStatus> others, Epoch epoch) {
         if (state.isFollowing() && node.equals(Source.NODE)) {
-            return at(
-                    node,
+            return ofSource(
+                    state.standby().orElseThrow().source(),
                     state.sourceServer().orElseThrow().address(),
-                    epoch,
-                    state.standby().orElseThrow().source().requiresTls(),
-                    0);
+                    epoch);
         }
         Member member = Optional.ofNullable(state.members().get(node)).orElseThrow();
         return at(
@@ -70,6 +81,12 @@ public record Upstream(
                         .flatMap(seen -> seen.status().acceptsTls())
                         .orElse(false),
                 state.lease().map(Lease::renewals).orElse(0L));
+    }
+
+    /** Returns one host of a source. */
+    public static Upstream ofSource(Source source, String address, Epoch epoch) {
+        Upstream server = at(Source.NODE, address, epoch, source.requiresTls(), 0);
+        return new Upstream(Source.NODE, server.host, server.port, epoch, server.acceptsTls, 0, false, source.login());
     }
 
     /** Returns the server at an address of the form {@code host:port}. */
@@ -91,11 +108,21 @@ public record Upstream(
 
     /** Returns a copy that specifies whether the upstream is known to accept TLS. */
     public Upstream withTls(boolean isTlsAccepted) {
-        return new Upstream(node, host, port, epoch, isTlsAccepted, renewals, isStandby);
+        return new Upstream(node, host, port, epoch, isTlsAccepted, renewals, isStandby, login);
+    }
+
+    /** Returns the value of libpq's {@code sslmode}. */
+    public String sslMode() {
+        return login.sslMode(acceptsTls);
+    }
+
+    /** Returns the value of libpq's {@code channel_binding}. */
+    public String channelBinding() {
+        return login.needsChannelBinding(acceptsTls) ? "require" : "prefer";
     }
 
     public Upstream asStandby() {
-        return new Upstream(node, host, port, epoch, acceptsTls, renewals, true);
+        return new Upstream(node, host, port, epoch, acceptsTls, renewals, true, login);
     }
 
     /** Returns {@code host:port}, with an IPv6 address in brackets. */

@@ -3,11 +3,13 @@ package io.quorate.agent.source;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.repair.NodeRoles;
+import io.quorate.agent.postgres.session.ClearTextRefusal;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.ServerSessions;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Source;
+import io.quorate.consensus.model.SourceLogin;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -32,12 +34,13 @@ public final class SourceCheck {
     private static final int SENDERS = 6;
 
     /** Finds the first rule for the role from this host. Host names in a rule are assumed to match. */
-    private static final String IS_ADMITTED = """
-            SELECT COALESCE((SELECT auth_method IN ('scram-sha-256', 'md5', 'trust') FROM pg_hba_file_rules
+    private static final String FIRST_RULE = """
+            SELECT auth_method, options::text ~ 'clientcert=', options::text ~ 'clientcert=verify-full' AND options::text !~ 'map='
+            FROM pg_hba_file_rules
             WHERE type IN ('host', 'hostnogssenc', CASE current_setting('ssl') WHEN 'on' THEN 'hostssl' ELSE 'hostnossl' END)
             AND database && ?::text[] AND user_name && ARRAY['all', ?::text]
             AND CASE WHEN netmask IS NULL THEN true WHEN family(netmask::inet) <> family(inet_client_addr()) THEN false
-            ELSE address::inet & netmask::inet = inet_client_addr() & netmask::inet END LIMIT 1), false)""";
+            ELSE address::inet & netmask::inet = inet_client_addr() & netmask::inet END LIMIT 1""";
 
     private final Source source;
     private final String user;
@@ -71,7 +74,8 @@ public final class SourceCheck {
                 check(host, session);
             } catch (SQLException e) {
                 refusals.add("could not check " + host + ": " + e.getMessage()
-                        + (String.valueOf(e.getSQLState()).matches("28...|42501|08004")
+                        + (!(e instanceof ClearTextRefusal.PasswordWithheld)
+                                        && String.valueOf(e.getSQLState()).matches("28...|42501|08004")
                                 ? " (name a superuser with user=, and set PGPASSWORD)"
                                 : ""));
             }
@@ -96,11 +100,7 @@ public final class SourceCheck {
 
     private ServerSession open(String host, String database) throws SQLException {
         return ServerSessions.openSourceDatabase(
-                Upstream.at(Source.NODE, host, Epoch.NONE, source.requiresTls(), 0),
-                database,
-                user,
-                password,
-                Deadline.in(TIMEOUT));
+                Upstream.ofSource(source, host, Epoch.NONE), database, user, password, Deadline.in(TIMEOUT));
     }
 
     private void check(String host, ServerSession session) throws SQLException, IOException, InterruptedException {
@@ -141,8 +141,10 @@ public final class SourceCheck {
         List<String> rules = new ArrayList<>();
         for (String database : List.of("replication", UpstreamConfig.DATABASE)) {
             String matching = database.equals("replication") ? "{replication}" : "{all," + database + "}";
-            if (!session.isTrue(IS_ADMITTED, matching, ROLE)) {
-                rules.add("host " + database + " " + ROLE + " all scram-sha-256");
+            Optional<List<Optional<String>>> rule =
+                    session.rows(FIRST_RULE, matching, ROLE).stream().findFirst();
+            if (rule.isEmpty() || !checkLogin(host, session, rule.get())) {
+                rules.add((source.requiresTls() ? "hostssl " : "host ") + database + " " + ROLE + " all scram-sha-256");
             }
         }
         needLines(
@@ -163,6 +165,39 @@ public final class SourceCheck {
                     "replace * in synchronous_standby_names with the names of the source's standbys. Otherwise the new nodes"
                             + " confirm commits, which a failover of the source can then lose");
         }
+    }
+
+    /** Checks the options of {@code --source} against a row of {@link #FIRST_RULE}. Returns false if no option can satisfy it. */
+    private boolean checkLogin(String host, ServerSession session, List<Optional<String>> rule) throws SQLException {
+        String method = rule.get(0).orElse("");
+        SourceLogin login = source.login();
+        boolean isClearText = Set.of("password", "ldap", "pam", "radius").contains(method);
+        boolean isScram = Set.of("scram-sha-256", "md5").contains(method);
+        if (!isScram && !isClearText && !Set.of("trust", "cert").contains(method)) {
+            return false;
+        }
+        String subject = "the pg_hba.conf rule for " + ROLE;
+        if ((isClearText && login.refusesClearText())
+                || (!isScram && login.needsChannelBinding(source.requiresTls()))) {
+            need(
+                    host,
+                    subject + " has the method " + method
+                            + ": change it to scram-sha-256, or add sslmode=verify-full and sslrootcert to --source");
+        }
+        if (rule.get(1).equals(Optional.of("t")) && login.certificate().isEmpty()) {
+            need(host, subject + " requires a client certificate: add sslcert and sslkey to --source");
+        } else if (rule.get(2).equals(Optional.of("t"))) {
+            String name = session.text(
+                    "SELECT COALESCE(substring(client_dn FROM '/CN=([^/]*)'), '') FROM pg_stat_ssl WHERE pid = pg_backend_pid()");
+            String mismatch =
+                    subject + " requires a client certificate with that common name, but sslcert has \"" + name + "\"";
+            if (name.equals(user) && !name.equals(ROLE)) {
+                warnings.add(mismatch + ": give 'init' the role's own certificate");
+            } else if (!name.equals(ROLE)) {
+                need(host, mismatch);
+            }
+        }
+        return true;
     }
 
     private void checkWal(ServerSession primary) throws SQLException {

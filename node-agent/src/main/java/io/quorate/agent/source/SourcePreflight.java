@@ -7,6 +7,7 @@ import io.quorate.agent.decision.source.SourceHost.Known;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.format.MajorVersions;
+import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.consensus.model.Source;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -53,6 +54,30 @@ public final class SourcePreflight {
         refusals.addAll(versionRefusals(
                 primary.get().majorVersion(), node.postgres().flatMap(AgentConfig.PostgresConfig::binaries)));
         return refusals;
+    }
+
+    /** Returns true if every host accepts a login with TLS and channel binding. */
+    public static boolean supportsTls(Source source, String password) throws InterruptedException {
+        try (SourceProbe probe = new SourceProbe(source.requiringTls(), password)) {
+            return probe.ask(List.of(), false).stream().allMatch(Known.class::isInstance);
+        }
+    }
+
+    /** Returns what the operator must know about the protection that these options give. */
+    public static List<String> warnings(Source source) {
+        List<String> warnings = new ArrayList<>();
+        if (!source.requiresTls()) {
+            warnings.add(
+                    "connections to the source do not require TLS. Before PostgreSQL "
+                            + UpstreamConfig.FIRST_WITH_REQUIRE_AUTH
+                            + ", the WAL receiver then sends the password in clear text to any server at a source's address that asks for it: use sslmode=require or verify-full in --source");
+        }
+        if (!source.login().certificate().isEmpty()) {
+            warnings.add(
+                    "this cluster's nodes accept " + UpstreamConfig.REPLICATION_ROLE
+                            + " from any address with its password, without a client certificate: restrict their port with a firewall");
+        }
+        return warnings;
     }
 
     static List<String> versionRefusals(int major, Optional<Path> programs) throws IOException, InterruptedException {

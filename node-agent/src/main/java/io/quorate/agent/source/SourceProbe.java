@@ -7,6 +7,7 @@ import io.quorate.agent.os.NamedPool;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.lifecycle.UpstreamProbe;
+import io.quorate.agent.postgres.session.ClearTextRefusal;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.ServerSessions;
 import io.quorate.agent.postgres.session.StandbyPosition;
@@ -16,6 +17,7 @@ import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Source;
+import io.quorate.consensus.model.SourceLogin.ClearText;
 import io.quorate.consensus.model.SourceServer;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
@@ -33,6 +35,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.stream.Collectors;
+import javax.net.ssl.SSLHandshakeException;
 
 /**
  * Asks all source hosts for their states at the same time. It keeps one ordinary session to each, and uses a replication
@@ -55,6 +58,7 @@ final class SourceProbe implements AutoCloseable {
     private final Map<String, Identity> identities = new ConcurrentHashMap<>();
 
     private final Map<String, List<String>> upstreams = new ConcurrentHashMap<>();
+    private final Set<String> askingForClearText = ConcurrentHashMap.newKeySet();
 
     /** The last result of the replication commands, and the progress of the server at that time. */
     private record Identity(long system, SourceServer server, String progress) {}
@@ -135,7 +139,8 @@ final class SourceProbe implements AutoCloseable {
             if (wasConnected && !ServerSession.isTimeout(e)) {
                 return askHost(host, needsStandbys);
             }
-            boolean isSilent = e.getSQLState() == null || e.getSQLState().matches("0800[136]");
+            boolean isSilent = (e.getSQLState() == null || e.getSQLState().matches("0800[136]"))
+                    && !(e.getCause() instanceof SSLHandshakeException);
             String message = String.valueOf(e.getMessage()).replaceFirst("(?s)(\\. |\\.?\n|\\.$).*", "");
             return new SourceHost.Unknown(
                     host,
@@ -201,9 +206,33 @@ final class SourceProbe implements AutoCloseable {
         return session;
     }
 
+    /** Returns the hosts that have asked for the password in clear text at the last login, without the operator's permission. */
+    List<String> askingForClearText() {
+        return askingForClearText.stream().sorted().toList();
+    }
+
+    /** Tries a source of an earlier format without a password in clear text first, which shows whether it depends on that. */
     private ServerSession open(String host, boolean isReplication) throws SQLException {
+        boolean isUnspecified = source.login().clearText() == ClearText.UNSPECIFIED;
+        try {
+            ServerSession session = open(
+                    isUnspecified ? source.with(source.login().with(ClearText.REFUSED)) : source, host, isReplication);
+            if (!isReplication) {
+                askingForClearText.remove(host);
+            }
+            return session;
+        } catch (ClearTextRefusal.PasswordWithheld e) {
+            askingForClearText.add(host);
+            if (!isUnspecified) {
+                throw e;
+            }
+            return open(source, host, isReplication);
+        }
+    }
+
+    private ServerSession open(Source options, String host, boolean isReplication) throws SQLException {
         return ServerSessions.openSource(
-                Upstream.at(Source.NODE, host, Epoch.NONE, source.requiresTls(), 0),
+                Upstream.ofSource(options, host, Epoch.NONE),
                 UpstreamConfig.REPLICATION_ROLE,
                 password,
                 isReplication,

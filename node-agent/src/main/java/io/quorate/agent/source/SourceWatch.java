@@ -18,6 +18,7 @@ import io.quorate.consensus.log.Proposals;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Source;
+import io.quorate.consensus.model.SourceLogin.ClearText;
 import io.quorate.consensus.model.SourceServer;
 import io.quorate.consensus.model.StandbyCluster;
 import java.io.IOException;
@@ -87,10 +88,20 @@ final class SourceWatch implements AutoCloseable {
             return;
         }
         try {
-            SourceProbe hosts =
-                    probe(state.standby().map(StandbyCluster::source).orElse(Source.NONE));
+            SourceProbe hosts = probe(watched(state));
             SourceSurvey survey =
                     new SourceSurvey(view, hosts.ask(state.members().values(), isSearching));
+            context.problems()
+                    .report(
+                            "source login",
+                            ProblemCode.SOURCE_CLEARTEXT_PASSWORD,
+                            hosts.askingForClearText().stream()
+                                    .map(host -> "the source host " + host
+                                            + " asks for the replication password in clear text, but has not been verified"
+                                            + (watched(state).login().refusesClearText()
+                                                    ? ", so the agent does not log in there"
+                                                    : ""))
+                                    .toList());
             boolean areStandbysKnown = isSearching;
             isSearching = state.isDemoting()
                     || (state.isFollowing() && survey.problem().isPresent());
@@ -113,6 +124,14 @@ final class SourceWatch implements AutoCloseable {
         } catch (OperationFailed | SQLException e) {
             throw new IOException(e.getMessage(), e);
         }
+    }
+
+    /** Returns the source. After a promotion, its addresses may pass to other owners, who must not get the password. */
+    private static Source watched(ClusterState state) {
+        Source source = state.standby().map(StandbyCluster::source).orElse(Source.NONE);
+        return state.isFollowing() || state.isDemoting() || source.login().clearText() != ClearText.UNSPECIFIED
+                ? source
+                : source.with(source.login().with(ClearText.REFUSED));
     }
 
     private SourceProbe probe(Source source) throws OperationFailed {

@@ -26,6 +26,7 @@ import io.quorate.consensus.log.Proposals;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Source;
+import io.quorate.consensus.model.SourceLogin;
 import io.quorate.consensus.model.StandbyCluster;
 import io.quorate.consensus.model.WalPosition;
 import io.quorate.proto.v1.DemoteClusterRequest;
@@ -40,6 +41,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Serves {@code clusterctl standby-cluster}. Each change is one entry in the Raft log, from which the agents finish it. */
 public final class StandbyClusterService extends StandbyClusterServiceGrpc.StandbyClusterServiceImplBase
@@ -111,9 +113,10 @@ public final class StandbyClusterService extends StandbyClusterServiceGrpc.Stand
     @Override
     public void demote(DemoteClusterRequest request, StreamObserver<StandbyClusterReply> reply) {
         serve(reply, "demoted the cluster", request.getRequestedBy(), request.getDryRun(), (server, state) -> {
-            Source source = sourceOf(request, server.secrets().replicationPassword());
+            Source source = sourceOf(request, state, server.secrets().replicationPassword());
             return new DemotionCheck(survey(server, state, source), source, request.getAcceptSlotLoss())
                     .run()
+                    .withFindings(describe(source))
                     .limitedTo(request.getConfirmedPlan());
         });
     }
@@ -136,14 +139,34 @@ public final class StandbyClusterService extends StandbyClusterServiceGrpc.Stand
                                 List.of()));
     }
 
-    private static Source sourceOf(DemoteClusterRequest request, String password) {
+    private static List<String> describe(Source source) {
+        return Stream.concat(
+                        Stream.of("connections to the source use sslmode=" + source.sslMode()),
+                        SourcePreflight.warnings(source).stream().map(text -> "warning: " + text))
+                .toList();
+    }
+
+    private Source sourceOf(DemoteClusterRequest request, ClusterState state, String password)
+            throws InterruptedException {
         try {
             ConnectionString given = ConnectionString.parse(request.getSource()).requireReplicationRole();
             if (!given.value("password").orElse(password).equals(password)) {
                 throw new IllegalArgumentException(
                         "the password differs from this cluster's replication.password, which both sides share: omit it");
             }
-            return given.toSource(request.getStanza(), request.getRepository());
+            Source previous = state.standby().map(StandbyCluster::source).orElse(Source.NONE);
+            Source source = given.toSource(request.getStanza(), request.getRepository(), previous);
+            if (state.formatVersion() < SourceLogin.FORMAT
+                    && source.login().equals(SourceLogin.DEFAULT)
+                    && given.value(ConnectionString.CLEAR_TEXT).isEmpty()) {
+                // A site switchover must remain possible during a rolling upgrade.
+                source = source.with(SourceLogin.UNSPECIFIED);
+            }
+            commands.requireFormat(SourceCommand.formatOf(source));
+            boolean isUndecided = given.leavesTlsOpen()
+                    && !source.requiresTls()
+                    && !previous.hosts().containsAll(source.hosts());
+            return isUndecided && SourcePreflight.supportsTls(source, password) ? source.requiringTls() : source;
         } catch (IllegalArgumentException e) {
             throw Refusals.invalid("--source: " + e.getMessage());
         }

@@ -98,9 +98,9 @@ final class ThreeNodes {
                         CLUSTER, node, others.keySet(), true, Optional.empty(), true, Optional.of(tokenRecord)),
                 Optional.of(claims));
         BootstrapServer server =
-                BootstrapServer.start(config(name).listen().api(), responder, AgentTransport.plaintext());
+                BootstrapServer.start(config(name).listen().api(), responder, 0, AgentTransport.plaintext());
         try (VoterProbes probes = new VoterProbes(
-                CLUSTER, node, claims.ownId(), others, Duration.ofSeconds(2), AgentTransport.plaintext())) {
+                CLUSTER, node, claims.ownId(), others, Duration.ofSeconds(2), AgentTransport.plaintext(), 0)) {
             Awaitility.await().atMost(RESULT_TIMEOUT_SECONDS, TimeUnit.SECONDS).until(() -> {
                 Map<NodeId, ProbeAnswer> answers = probes.probeAll();
                 answers.forEach((other, answer) -> claims.recordResponse(other, answer, "127.0.0.1"));
@@ -116,7 +116,7 @@ final class ThreeNodes {
         Map<NodeId, Address> addresses = new TreeMap<>();
         others.forEach(other -> addresses.put(new NodeId(other), new Address("127.0.0.1", apiPort(other))));
         try (VoterProbes probes = new VoterProbes(
-                CLUSTER, new NodeId(name), "", addresses, Duration.ofSeconds(2), AgentTransport.plaintext())) {
+                CLUSTER, new NodeId(name), "", addresses, Duration.ofSeconds(2), AgentTransport.plaintext(), 0)) {
             Awaitility.await()
                     .atMost(RESULT_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .until(() -> probes.probeAll().values().stream()
@@ -227,7 +227,7 @@ final class ThreeNodes {
     /** Simulates a restarted agent that responds to probes from its marker. */
     void answerAsRunning(String name) throws IOException {
         servers.add(BootstrapServer.start(
-                config(name).listen().api(), ProbeResponder.of(running(name)), AgentTransport.plaintext()));
+                config(name).listen().api(), ProbeResponder.of(running(name)), 0, AgentTransport.plaintext()));
     }
 
     private BootstrapFacts running(String name) throws IOException {

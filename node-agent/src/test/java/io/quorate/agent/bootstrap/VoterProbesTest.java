@@ -37,7 +37,8 @@ class VoterProbesTest {
                         "",
                         Map.of(N2, new Address("127.0.0.1", foreignAgent.port())),
                         Duration.ofSeconds(20),
-                        own.agent("n1"))) {
+                        own.agent("n1"),
+                        0)) {
             assertThat(probes.probeAll())
                     .containsEntry(
                             N2,

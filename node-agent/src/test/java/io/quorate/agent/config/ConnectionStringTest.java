@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.quorate.consensus.model.Source;
+import io.quorate.consensus.model.SourceLogin;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
@@ -21,7 +22,8 @@ class ConnectionStringTest {
                 "postgresql://quorate_replication:a%20b+c@db1,[::1]:6432/postgres?sslmode=require"
             })
     void keywords_and_uris_name_the_same_source(String text) {
-        assertThat(source(text)).isEqualTo(new Source(List.of("db1:5432", "[::1]:6432"), true, "", ""));
+        assertThat(source(text))
+                .isEqualTo(new Source(List.of("db1:5432", "[::1]:6432"), true, "", "", SourceLogin.DEFAULT));
         assertThat(ConnectionString.parse(text).value("password")).contains("a b+c");
     }
 
@@ -34,7 +36,11 @@ class ConnectionStringTest {
                 "host=a port=70000|70000",
                 "host=a user=replicator|expected quorate_replication",
                 "host=a sslmode=verify-full|verify-full",
-                "host=a sslkey=k|unsupported keyword",
+                "host=a sslcrl=k|unsupported keyword",
+                "host=a sslkey=|absolute path",
+                "host=a sslcert=/c|require each other",
+                "host=a sslmode=require sslrootcert=/ca|require each other",
+                "host=a allow_cleartext_password=1|true or false",
                 "host=a user=|for user",
                 "host=|invalid host"
             })
@@ -81,6 +87,28 @@ class ConnectionStringTest {
             }
             assertThat(result).as(text).doesNotContain("secret");
         }
+    }
+
+    @Test
+    void omitted_tls_options_keep_their_previous_values() {
+        Source verified = source("host=a sslmode=verify-full sslrootcert=/ca sslcert=/c sslkey=/k");
+        assertThat(after(source("host=a sslmode=require"), "host=a").sslMode()).isEqualTo("require");
+        assertThat(after(verified, "host=b").login()).isEqualTo(verified.login());
+        assertThat(after(verified, "host=a sslmode=prefer sslcert=''")).isEqualTo(source("host=a"));
+    }
+
+    @Test
+    void only_the_same_hosts_keep_getting_a_password_in_clear_text() {
+        for (Source previous : List.of(
+                source("host=a allow_cleartext_password=true"), source("host=a").with(SourceLogin.UNSPECIFIED))) {
+            assertThat(after(previous, "host=a")).isEqualTo(previous);
+            assertThat(after(previous, "host=a,b").login()).isEqualTo(SourceLogin.DEFAULT);
+            assertThat(after(previous, "host=a allow_cleartext_password=false")).isEqualTo(source("host=a"));
+        }
+    }
+
+    private static Source after(Source previous, String text) {
+        return ConnectionString.parse(text).toSource("", "", previous);
     }
 
     private static Source source(String text) {

@@ -4,6 +4,7 @@ import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.model.NodeId;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The result of checking a promotion or a demotion of the cluster.
@@ -43,5 +44,10 @@ public record RoleChange(
                         Verdict.REFUSED,
                         "the plan has changed since it was shown. If you run the command again, " + reason,
                         findings);
+    }
+
+    public RoleChange withFindings(List<String> more) {
+        return new RoleChange(
+                verdict, reason, Stream.concat(findings.stream(), more.stream()).toList(), node, isLossless, command);
     }
 }

@@ -8,6 +8,7 @@ import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.datadir.ConfigText;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.LatestClusterState;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -120,7 +121,12 @@ public final class LiveSettings {
         // The source may have a synchronous standby with this node's name, for which this node must not acknowledge
         // commits.
         String prefix = upstream.isSource() ? "standby." : "";
-        String text = UpstreamConfig.streaming(slot, prefix + name, upstream, files.passwords())
+        String text = UpstreamConfig.streaming(
+                        slot,
+                        prefix + name,
+                        upstream,
+                        files.passwords(),
+                        DataDirectoryProbe.majorVersion(files.data()).orElse(0))
                 + cluster.standby().map(UpstreamConfig::demotion).orElse("");
         synchronized (this) {
             writer.writeChangedForThisRun(files.standbySlots(), "");

@@ -103,11 +103,12 @@ final class BaseBackup implements CloneSource {
     private List<String> arguments(Path fresh, CloneLayout layout, Deadline deadline)
             throws SQLException, OperationFailed, InterruptedException {
         String name = StandbyName.forClone(context.settings().node());
+        int version = Integer.parseInt(context.programs().version(deadline).replaceFirst("\\D.*", ""));
         List<String> arguments = new ArrayList<>(List.of(
                 "-D",
                 fresh.toString(),
                 "-d",
-                UpstreamConfig.programConninfo(name, upstream, context.files().passwords()),
+                UpstreamConfig.programConninfo(name, upstream, context.files().passwords(), version),
                 "--wal-method=stream",
                 "--checkpoint=fast",
                 "--progress",

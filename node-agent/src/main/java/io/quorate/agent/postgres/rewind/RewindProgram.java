@@ -5,6 +5,7 @@ import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.archive.RescuedWal;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.Problems.ProgressNote;
@@ -88,7 +89,8 @@ public final class RewindProgram {
         String conninfo = UpstreamConfig.programConninfo(
                 StandbyName.forClone(context.settings().node()),
                 upstream,
-                context.files().passwords());
+                context.files().passwords(),
+                DataDirectoryProbe.majorVersion(context.files().data()).orElse(0));
         return List.of(
                 "-D",
                 context.files().data().toString(),

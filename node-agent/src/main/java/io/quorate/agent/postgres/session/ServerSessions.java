@@ -315,9 +315,12 @@ public final class ServerSessions {
     private static ServerSession connectUpstream(
             Upstream upstream, String database, String password, Properties properties) throws SQLException {
         // Use the same TLS options as for libpq; see UpstreamConfig.conninfo.
-        String tlsMode = upstream.acceptsTls() ? "require" : "prefer";
-        properties.putIfAbsent("sslmode", tlsMode);
-        properties.setProperty("channelBinding", tlsMode);
+        properties.putIfAbsent("sslmode", upstream.sslMode());
+        properties.setProperty("channelBinding", upstream.channelBinding());
+        SourceTls.configure(upstream, properties);
+        if (upstream.login().refusesClearText()) {
+            properties.setProperty("authenticationPluginClassName", ClearTextRefusal.class.getName());
+        }
         properties.setProperty("sslcert", "");
         properties.setProperty("sslkey", "");
         properties.putIfAbsent("user", UpstreamConfig.REPLICATION_ROLE);

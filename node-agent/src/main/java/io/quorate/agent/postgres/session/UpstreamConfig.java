@@ -5,6 +5,7 @@ import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.SessionOptions;
 import io.quorate.consensus.model.MoveCounts;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.SourceLogin;
 import io.quorate.consensus.model.StandbyCluster;
 import io.quorate.consensus.transport.HostName;
 import java.nio.file.Path;
@@ -35,6 +36,9 @@ public final class UpstreamConfig {
     /** The custom parameter with which a demoted cluster shows its shutdown checkpoint and its source hosts to that source. */
     public static final String DEMOTION_SETTING = "quorate.demotion";
 
+    /** The first major version whose libpq can refuse to send a password in clear text without channel binding. */
+    public static final int FIRST_WITH_REQUIRE_AUTH = 16;
+
     private static final String SLOT_PREFIX = "quorate_";
 
     private static final String TLS_REQUIRED = " sslmode=require channel_binding=require";
@@ -64,8 +68,10 @@ public final class UpstreamConfig {
      *
      * @param applicationName the standby name that the upstream may wait for, or the name used for cloning
      */
-    public static String streaming(String slot, String applicationName, Upstream upstream, Path passwords) {
-        return ConfigText.setting("primary_conninfo", conninfo(applicationName, upstream, passwords) + SYNC_DATABASE)
+    public static String streaming(
+            String slot, String applicationName, Upstream upstream, Path passwords, int version) {
+        return ConfigText.setting(
+                        "primary_conninfo", conninfo(applicationName, upstream, passwords, version) + SYNC_DATABASE)
                 + ConfigText.setting("primary_slot_name", slot)
                 + ConfigText.setting(UPSTREAM_SETTING, upstream.node().name());
     }
@@ -107,21 +113,25 @@ public final class UpstreamConfig {
      * <p>With channel binding, the server uses the password verifier to prove that it is the peer of this TLS
      * connection. Certificates are therefore not validated, so neither an expiry date nor a host name can break
      * replication. The certificate options name a missing file, because files in the server user's
-     * {@code ~/.postgresql} would otherwise enable validation.
+     * {@code ~/.postgresql} would otherwise enable validation. Only a source can have other options.
+     *
+     * @param version the major version of PostgreSQL that reads the string
      */
-    public static String conninfo(String applicationName, Upstream upstream, Path passwords) {
-        return conninfo(applicationName, upstream, passwords, OPTIONS);
+    public static String conninfo(String applicationName, Upstream upstream, Path passwords, int version) {
+        return conninfo(applicationName, upstream, passwords, version, OPTIONS);
     }
 
     /**
      * Returns the connection string for a program run by {@code PostgresPrograms}, which takes its startup options from
      * {@code PGOPTIONS}.
      */
-    public static String programConninfo(String applicationName, Upstream upstream, Path passwords) {
-        return conninfo(applicationName, upstream, passwords, "");
+    public static String programConninfo(String applicationName, Upstream upstream, Path passwords, int version) {
+        return conninfo(applicationName, upstream, passwords, version, "");
     }
 
-    private static String conninfo(String applicationName, Upstream upstream, Path passwords, String options) {
+    private static String conninfo(
+            String applicationName, Upstream upstream, Path passwords, int version, String options) {
+        SourceLogin login = upstream.login();
         String none = quoted(passwords.resolveSibling(NO_FILE).toString());
         return withKnownAddresses("host=" + quoted(upstream.host())
                 + " port=" + upstream.port()
@@ -130,8 +140,15 @@ public final class UpstreamConfig {
                 + " passfile=" + quoted(passwords.toString())
                 + " password=''" + options + " hostaddr=''"
                 + " connect_timeout=3 gssencmode=disable"
-                + (upstream.acceptsTls() ? TLS_REQUIRED : " sslmode=prefer channel_binding=prefer")
-                + " sslcert=" + none + " sslrootcert=" + none
+                + " sslmode=" + upstream.sslMode() + " channel_binding=" + upstream.channelBinding()
+                + " sslcert="
+                + (login.certificate().isEmpty()
+                        ? none
+                        : quoted(login.certificate()) + " sslkey=" + quoted(login.key()))
+                + " sslrootcert=" + (login.verifies() ? quoted(login.rootCertificate()) : none)
+                + (upstream.isSource() && login.refusesClearText() && version >= FIRST_WITH_REQUIRE_AUTH
+                        ? " require_auth=!password"
+                        : "")
                 + " keepalives=1 keepalives_idle=2 keepalives_interval=1 keepalives_count=3 tcp_user_timeout=5000");
     }
 

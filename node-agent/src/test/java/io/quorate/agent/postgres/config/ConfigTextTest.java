@@ -135,7 +135,7 @@ class ConfigTextTest {
         Upstream upstream = new Upstream(new NodeId("node-b"), "10.0.0.2", 5433, new Epoch(8));
 
         String text = UpstreamConfig.streaming(
-                UpstreamConfig.slotOf(SETTINGS.node(), MoveCounts.NONE), "node-a_e8", upstream, FILES.passwords());
+                UpstreamConfig.slotOf(SETTINGS.node(), MoveCounts.NONE), "node-a_e8", upstream, FILES.passwords(), 15);
 
         assertThat(text)
                 .contains("host=''10.0.0.2'' port=5433 user=quorate_replication")
@@ -180,7 +180,7 @@ class ConfigTextTest {
     void a_standby_connects_to_the_resolved_addresses_and_is_not_reconfigured_while_they_stay_the_same()
             throws Exception {
         Upstream upstream = new Upstream(new NodeId("n1"), "db1.invalid", 5432, Epoch.NONE);
-        String before = UpstreamConfig.streaming("slot", "n2", upstream, Path.of("/state/passwords"));
+        String before = UpstreamConfig.streaming("slot", "n2", upstream, Path.of("/state/passwords"), 15);
         HostName.of(upstream.host())
                 .remember(List.of(InetAddress.getByName("127.0.0.2"), InetAddress.getByName("127.0.0.3")));
 
@@ -188,7 +188,7 @@ class ConfigTextTest {
 
         assertThat(after)
                 .contains("host=''db1.invalid,db1.invalid''", "hostaddr=''127.0.0.2,127.0.0.3''")
-                .isEqualTo(UpstreamConfig.streaming("slot", "n2", upstream, Path.of("/state/passwords")))
+                .isEqualTo(UpstreamConfig.streaming("slot", "n2", upstream, Path.of("/state/passwords"), 15))
                 .isEqualTo(UpstreamConfig.updated(after));
     }
 }

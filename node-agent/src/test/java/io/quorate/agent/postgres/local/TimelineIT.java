@@ -70,7 +70,8 @@ class TimelineIT {
                 b.settings().data().toString(),
                 "--source-server",
                 UpstreamConfig.conninfo(
-                                "test", c.asUpstream(), c.settings().state().resolve("passfile")) + " dbname=postgres");
+                                "test", c.asUpstream(), c.settings().state().resolve("passfile"), 15)
+                        + " dbname=postgres");
         assertThat(rewind.output()).contains("no rewind required");
     }
 

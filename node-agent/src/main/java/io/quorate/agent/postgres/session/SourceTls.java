@@ -1,0 +1,103 @@
+package io.quorate.agent.postgres.session;
+
+import io.quorate.agent.pki.HttpsCertificate;
+import io.quorate.agent.pki.IdentityException;
+import io.quorate.agent.postgres.Upstream;
+import io.quorate.consensus.model.SourceLogin;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.sql.SQLException;
+import java.util.Properties;
+import javax.net.ssl.HostnameVerifier;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSession;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.TrustManagerFactory;
+import org.postgresql.ssl.NonValidatingFactory;
+import org.postgresql.ssl.PGjdbcHostnameVerifier;
+import org.postgresql.ssl.WrappedFactory;
+
+/**
+ * Makes the JDBC driver use the same certificate files for a source as libpq. The driver's own factory reads only some of
+ * the key formats that libpq accepts. The driver loads this class by name for each connection, so renewed files take effect.
+ */
+public final class SourceTls extends WrappedFactory {
+    private static final String ROOT = "quorateRootCertificate";
+    private static final String CERTIFICATE = "quorateCertificate";
+    private static final String KEY = "quorateKey";
+    private static final String HOST = "quorateHost";
+
+    public SourceTls(Properties properties) throws IOException, GeneralSecurityException, IdentityException {
+        String root = properties.getProperty(ROOT, "");
+        String certificate = properties.getProperty(CERTIFICATE, "");
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(
+                certificate.isEmpty()
+                        ? new KeyManager[0]
+                        : keys(Path.of(certificate), Path.of(properties.getProperty(KEY, ""))),
+                root.isEmpty() ? new TrustManager[] {new NonValidatingFactory.NonValidatingTM()} : trust(Path.of(root)),
+                null);
+        factory = context.getSocketFactory();
+    }
+
+    /** Adds the upstream's certificate files, if it has any, to the properties of a connection. */
+    static void configure(Upstream upstream, Properties properties) throws SQLException {
+        SourceLogin login = upstream.login();
+        if (!login.verifies() && login.certificate().isEmpty()) {
+            return;
+        }
+        properties.setProperty(ROOT, login.rootCertificate());
+        properties.setProperty(CERTIFICATE, login.certificate());
+        properties.setProperty(KEY, login.key());
+        properties.setProperty(HOST, upstream.host());
+        properties.setProperty("sslfactory", SourceTls.class.getName());
+        properties.setProperty("sslhostnameverifier", NameVerifier.class.getName());
+        try {
+            // The driver would only report that it cannot instantiate this class.
+            SourceTls unused = new SourceTls(properties);
+        } catch (IOException | GeneralSecurityException | IdentityException e) {
+            throw new SQLException("invalid certificate files for the source: " + e.getMessage(), e);
+        }
+    }
+
+    private static KeyManager[] keys(Path certificate, Path key) throws IOException, IdentityException {
+        KeyManager manager = HttpsCertificate.keyManager(certificate, key);
+        String allowed = Files.getAttribute(key, "unix:uid").equals(0) ? "rwxr-----" : "rwx------";
+        if (!PosixFilePermissions.fromString(allowed).containsAll(Files.getPosixFilePermissions(key))) {
+            throw new IOException(
+                    "libpq rejects the key " + key + ", because other users can access it: run chmod 600");
+        }
+        return new KeyManager[] {manager};
+    }
+
+    private static TrustManager[] trust(Path file) throws IOException, GeneralSecurityException, IdentityException {
+        KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+        store.load(null, null);
+        for (Certificate authority : HttpsCertificate.certificatesIn(file)) {
+            store.setCertificateEntry("authority" + store.size(), authority);
+        }
+        TrustManagerFactory managers = TrustManagerFactory.getInstance("PKIX");
+        managers.init(store);
+        return managers.getTrustManagers();
+    }
+
+    /** Checks the configured host name, although the agent connects to its last IP address while the name server fails. */
+    public static final class NameVerifier implements HostnameVerifier {
+        private final String host;
+
+        public NameVerifier(Properties properties) {
+            this.host = properties.getProperty(HOST, "");
+        }
+
+        @Override
+        public boolean verify(String connectedTo, SSLSession session) {
+            return PGjdbcHostnameVerifier.INSTANCE.verify(host, session);
+        }
+    }
+}
