@@ -1,5 +1,6 @@
 package io.quorate.client.settings;
 
+import io.quorate.common.HbaRule;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;

@@ -1,6 +1,7 @@
 package io.quorate.deploy.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
@@ -224,6 +225,41 @@ class StandbyClusterIT {
         assertThat(sql(active, "SELECT min(id) FROM rows")).isEqualTo("1");
         assertThat(active.logged("n1", CLONE)).isOne();
         assertThat(hosts.records()).contains("has another history");
+    }
+
+    @Test
+    void access_stays_as_strict_as_on_the_source_through_a_rehearsal() throws Exception {
+        active = new HostedCluster(hosts, "west", List.of("n1"));
+        standby = new HostedCluster(hosts, "east", List.of("n4"));
+        createActive();
+        hosts.type("n1", "clusterctl settings set work_mem=9MB --add-hba 'hostnossl all all all reject'")
+                .checkedOutput();
+        createStandby("");
+        assertThatThrownBy(() -> sql(standby, "SELECT 1")).hasMessageContaining("pg_hba.conf rejects");
+        Path conninfo = standby.state("n1").resolve("postgres/upstream.conf");
+        assertThat(conninfo).content().contains("sslmode=require channel_binding=require");
+
+        hosts.type("n1", "clusterctl settings set --add-hba 'host all postgres all reject'")
+                .checkedOutput();
+        standby.await("reports the difference", status -> status.hasProblem("access_wider_than_source", ""));
+        System.out.println(standby.run("status").output());
+        standby.succeed("settings set standby.allow_wider_access=on");
+        standby.await("accepts the difference", status -> !status.hasProblem("access_wider_than_source", ""));
+
+        String follow = "clusterctl standby-cluster demote --yes --source 'host=" + active.addresses();
+        assertThat(hosts.type("n4", follow + "' 2>&1").checkedOutput()).contains("sslmode=require", "already");
+        Path authority = active.state("n1").resolveSibling("etc/secrets/authority.pem");
+        hosts.type("n4", follow + " sslmode=verify-full sslrootcert=" + authority + "'")
+                .checkedOutput();
+        active.succeed("stop --yes");
+        assertThat(standby.succeed(PROMOTE + " --source-is-off"))
+                .contains("clients that the source rejects", "work_mem");
+        active.succeed("start");
+        hosts.type("n4", follow + "'").checkedOutput();
+        standby.awaitFollowing();
+        assertThat(conninfo).content().contains("sslmode=verify-full");
+        assertThat(standby.logged("n1", CLONE)).isOne();
+        assertThatThrownBy(() -> sql(standby, "SELECT 1")).hasMessageContaining("pg_hba.conf rejects");
     }
 
     private void createActive() throws IOException {

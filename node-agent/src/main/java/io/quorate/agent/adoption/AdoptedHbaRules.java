@@ -1,6 +1,7 @@
 package io.quorate.agent.adoption;
 
 import io.quorate.agent.os.RawText;
+import io.quorate.agent.postgres.config.DataDirectoryRules;
 import io.quorate.agent.postgres.config.HbaLines;
 import io.quorate.agent.postgres.config.HbaText;
 import io.quorate.agent.postgres.config.PreviousConfigFiles;
@@ -53,7 +54,11 @@ final class AdoptedHbaRules {
                     ? "each node had its own rules in " + own + ", which does not exist"
                     : source.uncertainty();
             if (uncertainty.isEmpty()) {
-                lines.adoptHbaRules();
+                // The copy of the settings has the cluster-wide part of a generated file, and the operator may have
+                // edited it.
+                boolean hasSharedPart =
+                        Files.exists(context.files().settingsCopy()) && DataDirectoryRules.isGenerated(source.file());
+                lines.adoptHbaRules(hasSharedPart ? DataDirectoryRules.linesBeforeOwnRules(source.file()) : 0);
             } else {
                 lines.obstacles.add("could not determine which clients the server accepted: " + uncertainty);
             }
@@ -88,9 +93,12 @@ final class AdoptedHbaRules {
         return file;
     }
 
-    private void adoptHbaRules() throws IOException {
+    private void adoptHbaRules(int skippedLines) throws IOException {
         UserFiles.requireLines(file);
         for (HbaLines.Line line : HbaLines.of(file)) {
+            if (line.file().equals(file) && line.number() <= skippedLines) {
+                continue;
+            }
             String text = RawText.readable(line.text());
             if (text.isEmpty()) {
                 skipped.add(

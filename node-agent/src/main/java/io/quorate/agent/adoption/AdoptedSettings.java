@@ -284,7 +284,7 @@ public record AdoptedSettings(
                 notAdopted.add(perNode);
                 needingAction.add(perNode);
                 return new AdoptedSettings(
-                        with(List.of(HbaText.PER_NODE_RULES_MARKER), lines.ident()),
+                        with(joined(earlier.hbaLines(), List.of(HbaText.PER_NODE_RULES_MARKER)), lines.ident()),
                         sources,
                         notAdopted,
                         needingAction,

@@ -12,6 +12,7 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.common.HbaRule;
 import io.quorate.common.LikelySecrets;
 import io.quorate.common.SecretMask;
 import io.quorate.consensus.model.PostgresSettings;
@@ -46,6 +47,9 @@ final class ConfigurationPreflight {
         adopted.needingAction().forEach(text -> draft.warn("not applied to the other nodes: " + text));
         reportParameters(draft, adopted);
         reportHbaRules(draft, adopted.settings().hbaLines());
+        if (Files.notExists(context.files().settingsCopy())) {
+            dormantTlsRules(adopted.settings()).forEach(draft::warn);
+        }
         reportMappingsAndSlots(draft, adopted.settings());
         draft.detail("physical replication slots whose names begin with quorate_ are created and dropped by Quorate");
         return adopted;
@@ -157,6 +161,19 @@ final class ConfigurationPreflight {
             return "; a node without enough memory starts without any of these settings";
         }
         return value.matches(ABSOLUTE_PATH) ? "; this path must exist on each node" : "";
+    }
+
+    /** Returns a warning for each rule whose effect changes because the agent turns TLS on. */
+    static List<String> dormantTlsRules(PostgresSettings adopted) {
+        return adopted.hbaLines().stream()
+                .filter(line -> !adopted.parameters().containsKey("ssl")
+                        && HbaRule.parse(line)
+                                .filter(rule -> rule.type().equals(rule.rejects() ? "hostnossl" : "hostssl"))
+                                .isPresent())
+                .map(line ->
+                        "the server had no TLS, which Quorate turns on, so clients that were rejected may now connect; set ssl = off, or review this rule: "
+                                + line)
+                .toList();
     }
 
     private static void reportHbaRules(AdoptionReport.Draft draft, List<String> lines) {

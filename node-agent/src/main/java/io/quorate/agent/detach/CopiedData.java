@@ -5,6 +5,7 @@ import io.quorate.agent.os.DataDirectoryProcesses;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.config.DataDirectoryRules;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.DataIncarnation;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -152,6 +153,10 @@ public final class CopiedData {
         Files.deleteIfExists(copy.resolve(START_OPTIONS));
         fence.removePermanently();
         done.add("removed the standing fence from " + copy + "; the next start accepts writes");
+        if (!DataDirectoryRules.isGenerated(copy.resolve(DataDirectoryRules.NAME))) {
+            done.add(
+                    "warning: the copy's pg_hba.conf may accept clients that the cluster rejects; compare it with 'clusterctl settings show' and pg_hba.user.conf before you start the server");
+        }
         done.add(
                 "for point-in-time recovery, or recovery to the latest state, set restore_command, the recovery target, archive_mode = off and"
                         + " hot_standby = off in the copy's postgresql.conf, and create "

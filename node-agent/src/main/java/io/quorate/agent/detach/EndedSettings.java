@@ -42,13 +42,17 @@ final class EndedSettings {
                             .toList(),
                     report);
             list(
-                    "these access rules were added after the adoption, and no longer apply:",
+                    "warning: these access rules were added after the adoption, and no longer admit or reject clients:",
                     rulesOnlyIn(last, adopted),
                     report);
             list(
                     "warning: these access rules were removed after the adoption, and apply again:",
                     rulesOnlyIn(adopted, last),
                     report);
+            if (!sharedRules(last, adopted).equals(sharedRules(adopted, last))) {
+                report.add(
+                        "warning: the access rules were reordered after the adoption, and have their earlier order again");
+            }
         });
         report.add(archiving(own));
         Stream.of("synchronous_standby_names", "synchronized_standby_slots")
@@ -78,6 +82,13 @@ final class EndedSettings {
         return !SecretMask.value(name, value).equals(value)
                 ? name + " (its value may contain a secret)"
                 : ConfigText.setting(name, value).strip();
+    }
+
+    private static List<String> sharedRules(PostgresSettings one, PostgresSettings other) {
+        return one.hbaLines().stream()
+                .filter(other.hbaLines()::contains)
+                .distinct()
+                .toList();
     }
 
     private static List<String> rulesOnlyIn(PostgresSettings one, PostgresSettings other) {

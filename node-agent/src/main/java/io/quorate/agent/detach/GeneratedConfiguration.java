@@ -35,6 +35,7 @@ record GeneratedConfiguration(ServerContext context, PostgresSettings settings) 
         return name.startsWith(BackupPlan.PREFIX)
                 || name.startsWith(DumpPlan.PREFIX)
                 || name.equals(RestoreCommand.PARAMETER)
+                || name.equals(HbaText.WIDER_ACCESS_SETTING)
                 || name.equals(RepositoryTimeout.PARAMETER);
     }
 

@@ -1,6 +1,7 @@
 package io.quorate.agent.detach;
 
 import io.quorate.agent.detach.ConfigurationRestore.ClusterSettings;
+import io.quorate.agent.postgres.config.DataDirectoryRules;
 import io.quorate.agent.postgres.config.OriginalConfiguration;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
@@ -41,6 +42,12 @@ final class StandaloneServer {
                 + " node's " + context.settings().userConfig() + " and "
                 + context.settings().userHba()
                 + ", and the TLS certificate that the agent provided no longer apply");
+        if (keepRules(own, values)) {
+            report.add(
+                    "that pg_hba.conf has the rules that applied to this node's clients; hostssl rules need a TLS certificate");
+            cluster = new ClusterSettings(
+                    cluster.adopted().map(StandaloneServer::withoutRules), withoutRules(cluster.last()));
+        }
         report.addAll(EndedSettings.report(cluster, values));
         if (cluster.adopted().isEmpty() && own.exists()) {
             report.addAll(EndedSettings.endedRules(cluster.last()));
@@ -54,6 +61,29 @@ final class StandaloneServer {
         report.addAll(roles.instructions(steps.psql(script)));
         changes.delete(OriginalConfiguration.AUTO_CONFIG_COPY);
         return report;
+    }
+
+    /** Updates the server's pg_hba.conf if Quorate has written it. Returns true if it has this node's rules. */
+    private boolean keepRules(OwnConfiguration own, ParameterValues values) throws IOException {
+        DataDirectoryRules rules = new DataDirectoryRules(context);
+        if (!own.file().startsWith(context.files().data())
+                || values.values().containsKey("hba_file")
+                || !rules.isOurs()) {
+            return false;
+        }
+        String text;
+        try {
+            text = rules.text();
+        } catch (IOException | OperationFailed e) {
+            report.add("warning: review pg_hba.conf, because this node's rules could not be read: " + e.getMessage());
+            return false;
+        }
+        changes.write(DataDirectoryRules.NAME, text);
+        return true;
+    }
+
+    private static PostgresSettings withoutRules(PostgresSettings settings) {
+        return new PostgresSettings(settings.parameters(), List.of(), settings.identLines(), settings.slots());
     }
 
     /** Reads the cluster-wide settings. A damaged copy is reported, but must not prevent a detach in an emergency. */

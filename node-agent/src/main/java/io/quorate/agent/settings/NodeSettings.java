@@ -7,6 +7,7 @@ import io.quorate.agent.observation.SlotReport;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.AppliedSettings;
 import io.quorate.agent.postgres.config.ClientRules;
+import io.quorate.agent.postgres.config.ClusterAuthRules;
 import io.quorate.agent.postgres.config.Listeners;
 import io.quorate.agent.postgres.config.RepositoryTimeout;
 import io.quorate.agent.postgres.config.ServedTls;

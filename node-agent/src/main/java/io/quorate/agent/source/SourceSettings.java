@@ -9,6 +9,7 @@ import io.quorate.agent.postgres.config.OwnedSettings;
 import io.quorate.agent.postgres.config.SettingsRules;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.UpstreamConfig;
+import io.quorate.common.HbaRule;
 import io.quorate.common.LikelySecrets;
 import io.quorate.consensus.model.PostgresSettings;
 import java.nio.charset.StandardCharsets;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Converts the configuration of a source into a command, because a clone lacks the files outside the data directory. */
 record SourceSettings(ServerSession primary, Consumer<String> warnings) {
@@ -32,7 +34,8 @@ record SourceSettings(ServerSession primary, Consumer<String> warnings) {
                 .forEach(row -> row.get(0)
                         .ifPresent(name -> parameters.put(name, row.get(1).orElse(""))));
         parameters.entrySet().removeIf(each -> !isCopied(each.getKey(), each.getValue()));
-        List<String> hba = new ArrayList<>(rules("hba_file", "--add-hba or pg_hba.user.conf"));
+        // The option --add-hba would move a hidden rule before the rejection that hides it.
+        List<String> hba = new ArrayList<>(HbaRule.reachable(rules("hba_file", "--add-hba or pg_hba.user.conf")));
         if (!hba.isEmpty()) {
             // Quorate has its own rules for this role.
             hba.removeIf(rule -> rule.matches("\\S+ \\S+ " + UpstreamConfig.REPLICATION_ROLE + " .*"));
@@ -46,17 +49,27 @@ record SourceSettings(ServerSession primary, Consumer<String> warnings) {
                     parameters, hba.stream().distinct().toList(), rules("ident_file", "--add-ident"));
             SettingsRules.refusals(settings, 2)
                     .forEach(text -> warnings.accept("edit the settings command before you run it: " + text));
-            return SettingsCommands.of(settings);
+            // The rules have their own command, so that they do not fail with a parameter that this host cannot use.
+            return Stream.of(
+                            new PostgresSettings(Map.of(), settings.hbaLines(), settings.identLines()),
+                            new PostgresSettings(parameters, List.of(), List.of()))
+                    .flatMap(part -> SettingsCommands.of(part).stream())
+                    .toList();
         } catch (IllegalArgumentException e) {
             return List.of(
                     "# Copy it to postgresql.user.conf and pg_hba.user.conf on each node instead: " + e.getMessage());
         }
     }
 
+    /** Returns false for a parameter that Quorate manages, or that belongs to one host or WAL archive. */
+    static boolean isPortable(String name) {
+        return !OwnedSettings.includes(name)
+                && !ManagedFiles.ARCHIVING.contains(name)
+                && !AdoptedSettings.HOST_SPECIFIC_PARAMETERS.contains(name);
+    }
+
     private boolean isCopied(String name, String value) {
-        if (OwnedSettings.includes(name)
-                || ManagedFiles.ARCHIVING.contains(name)
-                || AdoptedSettings.HOST_SPECIFIC_PARAMETERS.contains(name)) {
+        if (!isPortable(name)) {
             return false;
         }
         Optional<String> obstacle = LikelySecrets.isParameter(name, value)

@@ -36,11 +36,13 @@ import org.slf4j.LoggerFactory;
 /**
  * Watches the source hosts from each voting data node, on the thread {@code source}. It records the upstream of a standby
  * cluster, and reports a second primary after the promotion. A cluster without a source never starts the thread.
+ * Every data node also runs {@link SourceAccess}, on the thread {@code source-access}.
  */
 final class SourceWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SourceWatch.class);
     private static final Duration INTERVAL = Duration.ofSeconds(2);
     private static final Duration SEARCH_INTERVAL = Duration.ofMillis(500);
+    private static final Duration ACCESS_INTERVAL = Duration.ofSeconds(10);
     private static final String TOPIC = "source";
 
     private final ServerContext context;
@@ -49,6 +51,8 @@ final class SourceWatch implements AutoCloseable {
     private final Journal journal;
     private final PeriodicTask task = PeriodicTask.of(
             TOPIC, this::poll, failure -> LOG.atWarn().setCause(failure).log("could not check the source"));
+    private final PeriodicTask access;
+    private List<?> accessInputs = List.of();
     private volatile Optional<SourceProbe> probe = Optional.empty();
     private Optional<StandbyCluster.Phase> phase = Optional.empty();
     private volatile boolean isSearching = true;
@@ -58,6 +62,11 @@ final class SourceWatch implements AutoCloseable {
         this.views = views;
         this.proposals = proposals;
         this.journal = journal;
+        SourceAccess rules = new SourceAccess(context);
+        this.access = PeriodicTask.of(
+                "source-access",
+                () -> rules.check(views.get().state()),
+                failure -> LOG.atWarn().setCause(failure).log("could not check the access rules of the source"));
     }
 
     /** Returns the name of the optional slot with which a source keeps the WAL for a standby cluster. */
@@ -71,9 +80,17 @@ final class SourceWatch implements AutoCloseable {
             isSearching = true;
             if (phase.isEmpty()) {
                 task.start(INTERVAL, () -> isSearching ? SEARCH_INTERVAL : INTERVAL);
+                access.start(Duration.ZERO, ACCESS_INTERVAL);
             }
             phase = now;
             task.runSoon();
+        }
+        List<?> inputs = List.of(
+                applied.state().lastEpoch(), applied.state().postgresSettings().number());
+        if (now.isPresent() && !inputs.equals(accessInputs)) {
+            accessInputs = inputs;
+            // The control loop and the settings take effect first.
+            access.runAfter(SEARCH_INTERVAL);
         }
     }
 
@@ -180,6 +197,7 @@ final class SourceWatch implements AutoCloseable {
     @Override
     public void close() {
         task.close();
+        access.close();
         probe.ifPresent(SourceProbe::close);
     }
 }

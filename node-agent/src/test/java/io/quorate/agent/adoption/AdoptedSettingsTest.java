@@ -8,6 +8,7 @@ import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.ReservedSpace;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
+import io.quorate.agent.postgres.config.HbaText;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.SettingsCopy;
 import io.quorate.consensus.model.NodeId;
@@ -416,6 +417,26 @@ class AdoptedSettingsTest {
                         Map.entry("unix_socket_directories", "/run/postgresql, /srv/run"),
                         Map.entry("unix_socket_group", "dba"),
                         Map.entry("unix_socket_permissions", "0770"));
+    }
+
+    @Test
+    void restored_cluster_wide_rules_stay_if_the_nodes_own_rules_contain_a_password() throws IOException {
+        write(data.resolve("quorate.settings"), "hostnossl all all all reject\n");
+        write(ownHba, "host all all all ldap ldapbindpasswd=x\n");
+
+        assertThat(hbaRules()).containsExactly("hostnossl all all all reject", HbaText.PER_NODE_RULES_MARKER);
+    }
+
+    @Test
+    void rules_that_admit_more_clients_once_tls_is_on_are_named() throws IOException {
+        hba("hostssl all a all md5\nhostnossl all b all reject\nhostnossl all all all md5\n");
+        assertThat(ConfigurationPreflight.dormantTlsRules(
+                        AdoptedSettings.read(context, PostgresSettings.NONE).settings()))
+                .hasSize(2);
+        config("ssl = on\n");
+        assertThat(ConfigurationPreflight.dormantTlsRules(
+                        AdoptedSettings.read(context, PostgresSettings.NONE).settings()))
+                .isEmpty();
     }
 
     private void startedWith(String... options) throws IOException {

@@ -50,6 +50,7 @@ class CopiedDataTest {
                                 .contains(
                                         "history files of timelines [2]",
                                         "removed the standing fence",
+                                        "pg_hba.conf may accept clients",
                                         "recovery.signal"));
 
         assertThat(new StandingFence(copy).hasNoSignalFiles()).isTrue();

@@ -240,6 +240,7 @@ public record PromotionCheck(
                 .filter(member -> !isComplete && view().positionOf(member.id()).isEmpty())
                 .forEach(member ->
                         findings.add(member.id() + " has not reported its WAL position, and may have more WAL"));
+        findings.addAll(differencesFromSource());
         String loss = isLossless
                 ? "no loss: " + self
                         + " has replayed the source's shutdown checkpoint, and no source host has later WAL"
@@ -275,6 +276,19 @@ public record PromotionCheck(
                 Optional.of(self),
                 isLossless,
                 Optional.of(new SourceCommand.Promote(last, copies, !isSafe, missing, reason)));
+    }
+
+    /** Returns the problems of all nodes with the source's rules, and the other differences of the new primary. */
+    private List<String> differencesFromSource() {
+        return view().state().members().keySet().stream()
+                .flatMap(node -> view().fresh(node).stream())
+                .flatMap(status -> status.remarks().all().stream()
+                        .filter(remark -> remark.code() == ProblemCode.ACCESS_WIDER_THAN_SOURCE
+                                || remark.code() == ProblemCode.SOURCE_RULES_MISSING
+                                || (remark.code() == ProblemCode.SOURCE_DIFFERS
+                                        && status.node().equals(self)))
+                        .map(remark -> "warning: " + status.node() + ": " + remark.text()))
+                .toList();
     }
 
     private RoleChange result(Verdict verdict, String reason) {

@@ -46,6 +46,21 @@ public final class ClientRules {
      * @param isSuperuserReserved true if the user's {@code local} rules must not apply to the superuser
      */
     Generated open(boolean isSuperuserReserved) throws IOException, OperationFailed {
+        Parts parts = parts(isSuperuserReserved);
+        return new Generated(
+                HbaText.open(settings.superuser(), parts.sockets, parts.shared, parts.own),
+                parts.sockets == Sockets.PUBLIC_WITH_SUPERUSER ? ServerSessions.AGENT_ROLE : settings.superuser());
+    }
+
+    /** Returns the rules with which a copy of the data accepts the same clients without Quorate. */
+    String standalone() throws IOException, OperationFailed {
+        Parts parts = parts(false);
+        return HbaText.standalone(settings.superuser(), parts.sockets, parts.shared, parts.own);
+    }
+
+    private record Parts(Sockets sockets, String shared, String own) {}
+
+    private Parts parts(boolean isSuperuserReserved) throws IOException, OperationFailed {
         String superuser = settings.superuser();
         String shared = read(files.clusterHbaRules());
         String own = userFiles.hbaLines();
@@ -61,9 +76,7 @@ public final class ClientRules {
                             ? Sockets.PUBLIC_WITH_SUPERUSER
                             : Sockets.PUBLIC;
         }
-        return new Generated(
-                HbaText.open(superuser, sockets, shared, isOwnUsed ? own : ""),
-                sockets == Sockets.PUBLIC_WITH_SUPERUSER ? ServerSessions.AGENT_ROLE : superuser);
+        return new Parts(sockets, shared, isOwnUsed ? own : "");
     }
 
     /**

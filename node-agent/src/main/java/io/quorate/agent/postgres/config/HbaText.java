@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  */
 public final class HbaText {
     /** The custom parameter that shows whether the server accepts client connections. */
-    static final String ADMISSION_SETTING = "quorate.admits_clients";
+    public static final String ADMISSION_SETTING = "quorate.admits_clients";
 
     /**
      * The initial content of the user's pg_hba.conf file if no other rules are known: any role may connect from any
@@ -39,6 +39,13 @@ public final class HbaText {
      */
     public static final String PER_NODE_RULES_MARKER = "host all all 255.255.255.255/32 reject";
 
+    /** The user's file on a new node of a standby cluster, until the agent has read the rules of the source. */
+    static final String AWAITING_SOURCE =
+            "# Clients are rejected until the agent has copied the source's rules here, or you add your own.\n";
+
+    static final SealedText FROM_SOURCE =
+            new SealedText("# Copied from the source of this standby cluster. You may edit this file.");
+
     private static final String NO_USER_LINES_YET =
             "# The other nodes have node-specific rules here. Clients are rejected until this node also has them.\n";
 
@@ -55,8 +62,11 @@ public final class HbaText {
      */
     public static final String DEFAULT_LINES = DEFAULT_LOCAL_LINES + DEFAULT_USER_LINES;
 
-    private static final List<String> CLOSED =
+    static final List<String> CLOSED =
             REJECT_ALL_RULES.stream().map(line -> line + "\n").toList();
+
+    /** The cluster-wide parameter with which the operator accepts rules that admit more clients than the source's. */
+    public static final String WIDER_ACCESS_SETTING = "standby.allow_wider_access";
 
     private static final String MAP = IdentLine.OWN_MAP;
 
@@ -136,15 +146,8 @@ public final class HbaText {
      * @param userLines the user's rules; see {@link #areUserLinesUsed}
      */
     static String open(String superuser, Sockets sockets, String sharedLines, String userLines) {
-        String before = switch (sockets) {
-            case PRIVATE -> peerRules(superuser) + "local all all reject\nlocal replication all reject\n";
-            case PUBLIC -> peerRules(superuser);
-            case PUBLIC_WITH_SUPERUSER -> "";
-        };
         return ownRoles()
-                + before
-                + (sharedLines.isEmpty() ? "" : "# Cluster-wide rules.\n" + sharedLines)
-                + BEFORE_USER_LINES
+                + beforeUserLines(superuser, sockets, sharedLines)
                 + userLines
                 + (userLines.isEmpty() || userLines.endsWith("\n") ? "" : "\n")
                 + (sockets != Sockets.PRIVATE && userLines.equals(DEFAULT_USER_LINES) ? DEFAULT_LOCAL_LINES : "")
@@ -152,15 +155,38 @@ public final class HbaText {
                 + (sockets == Sockets.PUBLIC_WITH_SUPERUSER ? "\n" + peerRules(superuser) : "");
     }
 
+    private static String beforeUserLines(String superuser, Sockets sockets, String sharedLines) {
+        String before = switch (sockets) {
+            case PRIVATE -> peerRules(superuser) + "local all all reject\nlocal replication all reject\n";
+            case PUBLIC -> peerRules(superuser);
+            case PUBLIC_WITH_SUPERUSER -> "";
+        };
+        return before + (sharedLines.isEmpty() ? "" : "# Cluster-wide rules.\n" + sharedLines) + BEFORE_USER_LINES;
+    }
+
     /**
      * Returns false if the user's file must be omitted: it has the default rules although the cluster has adopted its
-     * own, or none of its rules could match.
+     * own, or none of its rules could match. Complete cluster-wide rules also replace an unedited copy of a source's.
      *
      * @param hasLocalRules true if the file has {@code local} rules and the server has a socket for them
      */
     static boolean areUserLinesUsed(String sharedLines, String userLines, boolean hasLocalRules) {
         return !(areAdopted(sharedLines) && isUneditedDefault(userLines))
-                && (hasLocalRules || !ConfigText.lines(sharedLines).containsAll(CLOSED));
+                && ((hasLocalRules && !FROM_SOURCE.isIntact(userLines))
+                        || !ConfigText.lines(sharedLines).containsAll(CLOSED));
+    }
+
+    /** Returns the rules of {@link #open} for a server without Quorate's roles and user name map. */
+    static String standalone(String superuser, Sockets sockets, String sharedLines, String userLines) {
+        if (sharedLines.isEmpty() && isUneditedDefault(userLines)) {
+            return DEFAULT_LINES;
+        }
+        return beforeUserLines(superuser, sockets, sharedLines).replace(" peer map=" + MAP + "\n", " peer\n")
+                + userLines;
+    }
+
+    static boolean areFromSource(String userLines) {
+        return userLines.startsWith(AWAITING_SOURCE) || userLines.startsWith(FROM_SOURCE.comment());
     }
 
     static boolean isUneditedDefault(String userLines) {

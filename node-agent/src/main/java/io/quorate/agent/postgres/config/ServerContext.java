@@ -60,7 +60,7 @@ public record ServerContext(
         Problems problems = new Problems();
         LatestClusterState cluster = new LatestClusterState();
         SettingsFiles shared = new SettingsFiles(files, writer);
-        UserFiles userFiles = new UserFiles(settings, files, writer, shared);
+        UserFiles userFiles = new UserFiles(settings, files, writer, shared, cluster);
         return new ServerContext(
                 settings,
                 account,

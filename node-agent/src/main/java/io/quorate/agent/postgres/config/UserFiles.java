@@ -4,6 +4,7 @@ import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.datadir.ConfigText;
+import io.quorate.agent.postgres.datadir.LatestClusterState;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.SettingsFiles;
@@ -41,8 +42,15 @@ public final class UserFiles {
     private final ServerFiles files;
     private final DurableFiles writer;
     private final SettingsFiles shared;
+    private final LatestClusterState cluster;
 
-    UserFiles(ServerConfig settings, ServerFiles files, DurableFiles writer, SettingsFiles shared) {
+    UserFiles(
+            ServerConfig settings,
+            ServerFiles files,
+            DurableFiles writer,
+            SettingsFiles shared,
+            LatestClusterState cluster) {
+        this.cluster = cluster;
         this.settings = settings;
         this.files = files;
         this.writer = writer;
@@ -54,7 +62,7 @@ public final class UserFiles {
     }
 
     /** Creates the files without the given parameters, which belong to the source of a standby cluster. */
-    void createIfMissing(Set<String> ofSource) throws IOException {
+    synchronized void createIfMissing(Set<String> ofSource) throws IOException {
         PreviousConfigFiles former = new PreviousConfigFiles(files);
         PostgresSettings clusterWide = shared.recorded().settings();
         if (Files.notExists(settings.userConfig())) {
@@ -69,16 +77,49 @@ public final class UserFiles {
                             : "# Your own PostgreSQL settings.\n");
         }
         if (Files.notExists(settings.userHba())) {
-            PreviousConfigFiles.Source source = former.hba();
-            make(
-                    settings.userHba(),
-                    source.isReadable()
-                            ? commentOutClusterWideRules(
-                                    HbaIncludes.movedFrom(
-                                            RawText.of(directoryOf(source.file())), RawText.read(source.file())),
-                                    clusterWide.hbaLines())
-                            : HbaText.newUserLines(clusterWide.hbaLines()));
+            make(settings.userHba(), initialRules(former.hba(), clusterWide.hbaLines()));
         }
+    }
+
+    private String initialRules(PreviousConfigFiles.Source former, List<String> clusterWide) throws IOException {
+        // The pg_hba.conf in the clone of a source need not be the one that the source uses.
+        if (takesSourceRules() && !(isAdopted() && former.isReadable())) {
+            return HbaText.AWAITING_SOURCE;
+        }
+        Path file = isAdopted() ? former.file() : files.data().resolve(DataDirectoryRules.NAME);
+        if (!takesSourceRules() && DataDirectoryRules.isGenerated(file)) {
+            return commentOutClusterWideRules(DataDirectoryRules.ownRules(file), clusterWide);
+        }
+        return former.isReadable()
+                ? commentOutClusterWideRules(
+                        HbaIncludes.movedFrom(RawText.of(directoryOf(former.file())), RawText.read(former.file())),
+                        clusterWide)
+                : HbaText.newUserLines(clusterWide);
+    }
+
+    /** Returns true before the first start of data that has run a server on this host. */
+    private boolean isAdopted() {
+        return Files.notExists(files.config()) && Files.exists(files.data().resolve("postmaster.opts"));
+    }
+
+    private boolean takesSourceRules() {
+        return cluster.isFollowing() && !shared.recorded().settings().hbaLines().containsAll(HbaText.REJECT_ALL_RULES);
+    }
+
+    /** Returns true if this node has no rules of its own, because it has not read those of the source. */
+    public boolean awaitsSourceRules() throws IOException {
+        return Files.exists(settings.userHba())
+                ? RawText.read(settings.userHba()).equals(HbaText.AWAITING_SOURCE)
+                : takesSourceRules() && !isAdopted();
+    }
+
+    /** Makes the rules of the source this node's own, unless it has some. Returns true if it has written them. */
+    public synchronized boolean takeSourceRules(List<String> rules) throws IOException {
+        boolean isAwaited = awaitsSourceRules();
+        if (isAwaited) {
+            make(settings.userHba(), HbaText.FROM_SOURCE.seal(RawText.of(String.join("\n", rules) + "\n")));
+        }
+        return isAwaited;
     }
 
     /**

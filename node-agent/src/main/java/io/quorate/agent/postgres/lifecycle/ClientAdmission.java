@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.lifecycle;
 
+import io.quorate.agent.postgres.config.ClusterAuthRules;
 import io.quorate.agent.postgres.config.ForeignSettings;
 import io.quorate.agent.postgres.config.ReplicationTimeouts;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -52,6 +53,7 @@ public final class ClientAdmission {
         new ForeignSettings(context).enforceMinimums(session);
         new ReplicationTimeouts(context).setInRecovery(session.isTrue("SELECT pg_is_in_recovery()"));
         context.userFiles().createIfMissing();
+        boolean unused = new ClusterAuthRules(context).installRecorded(session);
         context.live().writeAdmission(true);
         context.live().reload(session, deadline);
         requireReadable(session, deadline);
@@ -61,9 +63,11 @@ public final class ClientAdmission {
      * Writes the pg_hba.conf that accepts clients. Returns true if a reload is needed, after which the caller must call
      * {@link #requireReadable}.
      */
-    boolean write(SessionObservation observation) throws IOException, OperationFailed {
+    boolean write(ServerSession session, SessionObservation observation)
+            throws IOException, SQLException, OperationFailed {
         context.userFiles().createIfMissing();
-        return context.live().writeAdmission(true) || !observation.admitsClients();
+        boolean hasInstalled = new ClusterAuthRules(context).installRecorded(session);
+        return context.live().writeAdmission(true) || hasInstalled || !observation.admitsClients();
     }
 
     /**

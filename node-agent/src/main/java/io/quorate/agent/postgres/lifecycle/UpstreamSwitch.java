@@ -91,7 +91,7 @@ public final class UpstreamSwitch {
             ClientAdmission admission = new ClientAdmission(context);
             try {
                 // Use the same reload, so that a client that sees the standby streaming can also connect.
-                hasChanged |= admission.write(observation);
+                hasChanged |= admission.write(session, observation);
             } finally {
                 // Reload even if the pg_hba.conf rules cannot be read, because writes may be waiting for this standby.
                 if (hasChanged || !isInEffect(observation, upstream)) {

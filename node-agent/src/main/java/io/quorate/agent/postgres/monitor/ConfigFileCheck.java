@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.monitor;
 import io.quorate.agent.fencing.StartLock;
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.config.ConfigFileErrors;
+import io.quorate.agent.postgres.config.DataDirectoryRules;
 import io.quorate.agent.postgres.config.HbaValidation;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -41,8 +42,27 @@ public final class ConfigFileCheck {
                 .map(error -> error
                         + ": PostgreSQL keeps running without this line, but would fail to restart; correct the line")
                 .toList());
-        errors.addAll(hbaProblems(session));
+        List<String> invalidRules = hbaProblems(session);
+        errors.addAll(invalidRules);
+        if (invalidRules.isEmpty()
+                && context.live().isAdmissionOpen()
+                && context.fence().isMarked()) {
+            updateDataDirectory();
+        }
         context.problems().report(TOPIC, ProblemCode.CONFIGURATION_INVALID, errors);
+    }
+
+    /** Saves the validated rules for copies of the data. A full disk must not end the caller's repairs. */
+    private void updateDataDirectory() {
+        List<String> failures = List.of();
+        try {
+            new DataDirectoryRules(context).update();
+        } catch (IOException | OperationFailed e) {
+            failures = List.of(
+                    "could not update pg_hba.conf in the data directory, so backups and clones get outdated rules: "
+                            + e.getMessage());
+        }
+        context.problems().report("rules for copies", ProblemCode.CONFIGURATION_SUSPECT, failures);
     }
 
     private List<String> hbaProblems(ServerSession session) throws IOException, SQLException {

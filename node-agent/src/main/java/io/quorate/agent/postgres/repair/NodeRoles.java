@@ -20,8 +20,9 @@ public record NodeRoles(
     private static final String ROLE = UpstreamConfig.REPLICATION_ROLE;
 
     /**
-     * The functions that pg_rewind calls on its source (see the notes on pg_rewind in the PostgreSQL manual), and
-     * further functions that pg_rewind and the agents call there. The latter are executable by PUBLIC unless that
+     * The functions that pg_rewind calls on its source (see the notes on pg_rewind in the PostgreSQL manual), the one
+     * with which a standby cluster reads the rules of its source, and
+     * further functions that pg_rewind and the agents call there. The last are executable by PUBLIC unless that
      * privilege was revoked.
      */
     private static final List<String> FUNCTIONS = List.of(
@@ -29,6 +30,7 @@ public record NodeRoles(
             "pg_stat_file(text, boolean)",
             "pg_read_binary_file(text)",
             "pg_read_binary_file(text, bigint, bigint, boolean)",
+            "pg_hba_file_rules()",
             "pg_control_checkpoint()",
             "pg_control_system()",
             "pg_current_wal_insert_lsn()",

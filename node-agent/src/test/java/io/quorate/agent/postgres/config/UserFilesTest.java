@@ -7,6 +7,7 @@ import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.ReservedSpace;
 import io.quorate.agent.postgres.ServerConfig;
+import io.quorate.agent.postgres.datadir.LatestClusterState;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.SettingsFiles;
 import io.quorate.consensus.model.NodeId;
@@ -56,7 +57,7 @@ class UserFilesTest {
                 new ReservedSpace(root, 0));
         ServerFiles serverFiles = new ServerFiles(data, settings.state());
         shared = new SettingsFiles(serverFiles, DurableFiles.ofAgent());
-        files = new UserFiles(settings, serverFiles, DurableFiles.ofAgent(), shared);
+        files = new UserFiles(settings, serverFiles, DurableFiles.ofAgent(), shared, new LatestClusterState());
         rules = new ClientRules(settings, serverFiles, files);
     }
 

@@ -1,12 +1,9 @@
-package io.quorate.agent.settings;
+package io.quorate.agent.postgres.config;
 
-import io.quorate.agent.postgres.config.HbaValidation;
-import io.quorate.agent.postgres.config.IdentLine;
-import io.quorate.agent.postgres.config.ManagedFiles;
-import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.consensus.model.PostgresSettings;
+import io.quorate.consensus.model.SettingsVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,23 +13,25 @@ import java.util.List;
 import java.util.Optional;
 
 /** Validates the cluster-wide pg_hba.conf rules and pg_ident.conf mappings, and installs them in this node's files. */
-final class ClusterAuthRules {
+public final class ClusterAuthRules {
     /** The view of pg_ident.conf, available since PostgreSQL 15. It shows the file as it currently is on disk. */
     private static final String IDENT_VIEW = "pg_ident_file_mappings";
 
+    private static final Object INSTALLING = new Object();
+
     private final ServerContext context;
 
-    ClusterAuthRules(ServerContext context) {
+    public ClusterAuthRules(ServerContext context) {
         this.context = context;
     }
 
-    boolean areInstalled(PostgresSettings settings) throws IOException {
+    public boolean areInstalled(PostgresSettings settings) throws IOException {
         return isIn(context.files().clusterHbaRules(), settings.hbaLines())
                 && isIn(context.files().clusterIdentMappings(), settings.identLines());
     }
 
     /** Returns PostgreSQL's error messages for the rules and mappings that are not installed yet. Changes nothing. */
-    List<String> problems(ServerSession session, PostgresSettings settings)
+    public List<String> problems(ServerSession session, PostgresSettings settings)
             throws IOException, SQLException, OperationFailed {
         List<String> problems = new ArrayList<>();
         if (!isIn(context.files().clusterHbaRules(), settings.hbaLines())) {
@@ -50,7 +49,29 @@ final class ClusterAuthRules {
      * @param problems receives a message for each line that the server cannot parse
      * @return true if a reload is needed
      */
-    boolean install(ServerSession session, PostgresSettings settings, List<String> problems)
+    public boolean install(ServerSession session, PostgresSettings settings, List<String> problems)
+            throws IOException, SQLException, OperationFailed {
+        synchronized (INSTALLING) {
+            return installChanged(session, settings, problems);
+        }
+    }
+
+    /**
+     * Installs the recorded rules before the server accepts clients. A node that is new, or was down during a change, would
+     * otherwise apply its earlier rules until the settings are next applied. That step also reports invalid rules.
+     *
+     * @return true if a reload is needed
+     */
+    public boolean installRecorded(ServerSession session) throws IOException, SQLException, OperationFailed {
+        SettingsVersion recorded = context.shared().recorded();
+        // A Raft log that is catching up shows outdated versions.
+        return recorded.number()
+                        >= Math.max(1, SettingsText.versionIn(context.shared().current()))
+                && !areInstalled(recorded.settings())
+                && install(session, recorded.settings(), new ArrayList<>());
+    }
+
+    private boolean installChanged(ServerSession session, PostgresSettings settings, List<String> problems)
             throws IOException, SQLException, OperationFailed {
         if (!isIn(context.files().clusterHbaRules(), settings.hbaLines())) {
             List<String> unreadable = new HbaValidation(context).problems(session, settings.hbaLines());

@@ -1,20 +1,21 @@
-package io.quorate.client.settings;
+package io.quorate.common;
 
-import io.quorate.common.HbaTokens;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
 /**
- * The part of a pg_hba.conf rule that selects connections. Groups, regular expressions, files and host names are not
+ * A parsed pg_hba.conf rule. Groups, regular expressions, files and host names are not
  * resolved: they may overlap anything, and cover only an identical entry.
  *
  * @param address an address with its mask, a host name or a keyword; {@code all} for a {@code local} rule
  */
-record HbaRule(String type, List<String> databases, List<String> roles, String address, String method) {
+public record HbaRule(
+        String type, List<String> databases, List<String> roles, String address, String method, List<String> options) {
     private static final String ALL = "all";
     private static final String HOST = "host";
     private static final String LOCAL = "local";
@@ -25,7 +26,7 @@ record HbaRule(String type, List<String> databases, List<String> roles, String a
             Set.of("hostssl", "hostnossl"), Set.of("hostgssenc", "hostnogssenc"), Set.of("hostssl", "hostgssenc"));
 
     /** Parses a rule. Returns empty if it has too few fields, which the servers report. */
-    static Optional<HbaRule> parse(String line) {
+    public static Optional<HbaRule> parse(String line) {
         List<String> fields = HbaTokens.fields(line);
         boolean isLocal = fields.indexOf(LOCAL) == 0;
         boolean hasMask = !isLocal && fields.size() > 3 && fields.get(3).matches(IP);
@@ -38,15 +39,43 @@ record HbaRule(String type, List<String> databases, List<String> roles, String a
                 HbaTokens.tokens(fields.get(1)),
                 HbaTokens.tokens(fields.get(2)),
                 isLocal ? ALL : String.join("/", fields.subList(3, method)),
-                fields.get(method)));
+                fields.get(method),
+                fields.subList(method + 1, fields.size())));
     }
 
-    boolean rejects() {
+    /** Returns the rule as a line of pg_hba.conf. */
+    public String text() {
+        String from = type.equals(LOCAL) ? "" : address.replaceFirst("/(?=.*[.:])", " ") + " ";
+        return String.join(
+                        " ",
+                        type,
+                        String.join(",", databases),
+                        String.join(",", roles),
+                        from + method,
+                        String.join(" ", options))
+                .strip();
+    }
+
+    /** Returns the lines without the rules that an earlier one hides completely. */
+    public static List<String> reachable(List<String> lines) {
+        List<HbaRule> earlier = new ArrayList<>();
+        List<String> kept = new ArrayList<>();
+        for (String line : lines) {
+            Optional<HbaRule> rule = parse(line);
+            if (rule.isEmpty() || earlier.stream().noneMatch(other -> other.covers(rule.get()))) {
+                kept.add(line);
+            }
+            rule.ifPresent(earlier::add);
+        }
+        return kept;
+    }
+
+    public boolean rejects() {
         return method.equals("reject");
     }
 
     /** Returns true for a rule that rejects all remaining clients of the socket, of TCP or of one address family. */
-    boolean isFinalReject() {
+    public boolean isFinalReject() {
         return rejects()
                 && (type.equals(HOST) || type.equals(LOCAL))
                 && Set.of(ALL, REPLICATION).containsAll(databases)
@@ -56,7 +85,7 @@ record HbaRule(String type, List<String> databases, List<String> roles, String a
     }
 
     /** Returns true if this rule certainly matches every connection that the other one matches. */
-    boolean covers(HbaRule other) {
+    public boolean covers(HbaRule other) {
         return (type.equals(other.type) || (type.equals(HOST) && !other.type.equals(LOCAL)))
                 && other.databases.stream()
                         .allMatch(name ->
@@ -70,7 +99,7 @@ record HbaRule(String type, List<String> databases, List<String> roles, String a
     }
 
     /** Returns true if some connection may match both rules. */
-    boolean mayOverlap(HbaRule other) {
+    public boolean mayOverlap(HbaRule other) {
         return type.equals(LOCAL) == other.type.equals(LOCAL)
                 && (type.equals(other.type) || !DISJOINT_TYPES.contains(Set.of(type, other.type)))
                 && databases.stream().anyMatch(one -> other.databases.stream().anyMatch(two -> sameDatabase(one, two)))

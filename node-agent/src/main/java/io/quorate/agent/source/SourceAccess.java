@@ -1,0 +1,188 @@
+package io.quorate.agent.source;
+
+import io.quorate.agent.os.NameList;
+import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.config.HbaText;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.common.HbaRule;
+import io.quorate.common.ProblemCode;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.PostgresSettings;
+import io.quorate.consensus.model.SourceServer;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Gives a new node of a standby cluster the pg_hba.conf rules of the source, and reports how the node's rules and parameters
+ * differ from the source's. Later changes are not copied, because operators lock clients out of a source before they move
+ * them. One thread at a time may use an instance.
+ */
+final class SourceAccess {
+    private static final Logger LOG = LoggerFactory.getLogger(SourceAccess.class);
+    private static final String TOPIC = "access of the source";
+    private static final int MAX_RULES = 2;
+    private static final int MAX_PARAMETERS = 15;
+    private static final ServerRules DEFAULT_RULE = ServerRules.of(List.of("host all all all scram-sha-256"));
+
+    /** Matches the parameters that depend on the host, or that an agent sets according to the role of its server. */
+    private static final Pattern NOT_COMPARED = Pattern.compile(
+            "cluster_name|log_directory|ssl_(cert|key)_file|hot_standby_feedback|wal_(sender|receiver|retrieve)_.*");
+
+    private final ServerContext context;
+
+    /** The last rules of the source. They stay when it is lost, so that a promotion can still name the differences. */
+    private Optional<ServerRules> sourceRules = Optional.empty();
+
+    private Map<String, String> sourceParameters = Map.of();
+    private Optional<String> obstacle = Optional.empty();
+    private boolean isReloadDue;
+
+    SourceAccess(ServerContext context) {
+        this.context = context;
+    }
+
+    void check(ClusterState state) throws IOException {
+        if (state.isFollowing()) {
+            readSource(state);
+        } else {
+            sourceRules = Optional.empty();
+            sourceParameters = Map.of();
+            obstacle = Optional.of("the cluster has been promoted");
+            report(List.of(), List.of());
+        }
+        PostgresSettings settings = state.postgresSettings().settings();
+        boolean isClosed = settings.hbaLines().isEmpty() && context.userFiles().awaitsSourceRules();
+        context.problems()
+                .report(
+                        "rules of the source",
+                        ProblemCode.SOURCE_RULES_MISSING,
+                        obstacle
+                                .filter(reason -> isClosed)
+                                .map(reason ->
+                                        "this node rejects clients, because it could not copy the source's pg_hba.conf rules: "
+                                                + reason)
+                                .stream()
+                                .toList());
+        if (!context.live().isAdmissionOpen() || !(state.isFollowing() || isReloadDue)) {
+            return;
+        }
+        try (ServerSession own = context.sessions().open(Deadline.in(SourceCheck.TIMEOUT))) {
+            context.userFiles().createIfMissing();
+            if (isReloadDue) {
+                boolean unused = context.live().refreshAdmission();
+                own.execute("SELECT pg_reload_conf()");
+                isReloadDue = false;
+            }
+            compare(
+                    own,
+                    settings.parameters()
+                            .getOrDefault(HbaText.WIDER_ACCESS_SETTING, "")
+                            .matches("(?i)on|true|yes|1"));
+        } catch (SQLException | OperationFailed e) {
+            // Other checks report a server that is down or has invalid rules. The last findings stay.
+            LOG.atDebug().setCause(e).log("could not compare this server with the source");
+        }
+    }
+
+    private void readSource(ClusterState state) throws IOException {
+        Optional<SourceServer> host = state.sourceServer();
+        obstacle = Optional.empty();
+        if (host.isEmpty()) {
+            return;
+        }
+        try (ServerSession source = context.sessions()
+                .openUpstream(
+                        Upstream.ofSource(
+                                state.standby().orElseThrow().source(),
+                                host.get().address(),
+                                Epoch.NONE),
+                        context.secrets().replicationPassword(),
+                        Deadline.in(SourceCheck.TIMEOUT))) {
+            sourceParameters = parameters(source, "source IN ('configuration file', 'command line')");
+            ServerRules rules = ServerRules.read(source, context.settings().superuser())
+                    .orElseThrow(() -> new OperationFailed(host.get().address() + " does not accept clients"));
+            sourceRules = Optional.of(rules);
+            if (context.userFiles().awaitsSourceRules() && context.userFiles().takeSourceRules(rules.copy(source))) {
+                isReloadDue = true;
+                LOG.atInfo().log(
+                        "copied the pg_hba.conf rules of {} to {}",
+                        host.get().address(),
+                        context.settings().userHba());
+            }
+        } catch (SQLException | OperationFailed e) {
+            obstacle = Optional.of(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void compare(ServerSession server, boolean isWiderAllowed) throws SQLException, OperationFailed {
+        ServerRules own =
+                ServerRules.read(server, context.settings().superuser()).orElse(ServerRules.of(List.of()));
+        List<String> problems = new ArrayList<>();
+        List<String> notes = new ArrayList<>();
+        List<String> wider = isWiderAllowed ? notes : problems;
+        sourceRules.ifPresent(source -> {
+            list("this node may admit clients that the source rejects", texts(own.widerThan(source)), MAX_RULES, wider);
+            list("the source may admit clients that this node rejects", texts(source.widerThan(own)), MAX_RULES, notes);
+        });
+        if (obstacle.isPresent()) {
+            boolean isOpen = sourceRules.isEmpty() && own.rules().containsAll(DEFAULT_RULE.rules());
+            (isOpen ? wider : notes)
+                    .add((isOpen ? "this node admits every role from every address, and " : "")
+                            + "could not read the source's pg_hba.conf rules: " + obstacle.get());
+        }
+        // Only names are reported, because a value may contain a secret.
+        List<String> different =
+                parameters(server, "source NOT IN ('client', 'session', 'user', 'database', 'database user')")
+                        .entrySet()
+                        .stream()
+                        .filter(each -> !sourceParameters
+                                .getOrDefault(each.getKey(), each.getValue())
+                                .equals(each.getValue()))
+                        .map(Map.Entry::getKey)
+                        .sorted(Comparator.comparing(
+                                name -> !name.matches("wal_level|ssl.*|password_encryption|.*_libraries")))
+                        .toList();
+        list("these parameters differ from the source's", different, MAX_PARAMETERS, notes);
+        report(problems, notes);
+    }
+
+    private static Map<String, String> parameters(ServerSession server, String condition) throws SQLException {
+        Map<String, String> values = new TreeMap<>();
+        server.rows("SELECT lower(name), setting FROM pg_settings WHERE " + condition)
+                .forEach(row -> values.put(row.get(0).orElse(""), row.get(1).orElse("")));
+        values.keySet()
+                .removeIf(name -> !SourceSettings.isPortable(name)
+                        || NOT_COMPARED.matcher(name).matches());
+        return values;
+    }
+
+    private static List<String> texts(List<HbaRule> rules) {
+        return rules.stream().map(rule -> "'" + rule.text() + "'").toList();
+    }
+
+    private static void list(String title, List<String> entries, int limit, List<String> messages) {
+        NameList listed = new NameList(limit);
+        entries.forEach(listed::add);
+        if (!entries.isEmpty()) {
+            messages.add(title + ": " + listed);
+        }
+    }
+
+    private void report(List<String> problems, List<String> notes) {
+        context.problems().report(TOPIC, ProblemCode.ACCESS_WIDER_THAN_SOURCE, problems);
+        context.problems().note(TOPIC, ProblemCode.SOURCE_DIFFERS, notes);
+    }
+}

@@ -1,0 +1,269 @@
+package io.quorate.agent.source;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.agent.config.ConnectionString;
+import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.config.HbaText;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.local.TestServer;
+import io.quorate.agent.postgres.local.TestServers;
+import io.quorate.agent.postgres.repair.NodeRoles;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.session.ServerSessions;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.Source;
+import io.quorate.consensus.model.SourceLogin;
+import io.quorate.consensus.model.SourceServer;
+import io.quorate.consensus.model.StandbyCluster;
+import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests a node that follows a plain server with TLS, whose pg_hba.conf is outside the data directory. */
+@Tag("slow")
+class SourceAccessIT {
+    private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
+    private static final String PASSWORD = TestServers.REPLICATION_PASSWORD;
+    private static final String NODES = "host replication,postgres quorate_replication all ";
+    private static final String ADMIN = "hostssl all postgres 127.0.0.1/32 scram-sha-256\n";
+
+    private final TestServers servers = TestServers.encrypted(3);
+    private final TestServer plain = servers.node(0);
+    private final TestServer node = servers.node(1);
+    private final Path home = plain.settings().data().resolveSibling("");
+    private final String address = "localhost:" + plain.settings().port();
+    private final SourceAccess access = new SourceAccess(node.server().context());
+
+    SourceAccessIT() throws IOException {}
+
+    @BeforeEach
+    void startSource() throws SQLException {
+        shell("""
+    certificate() { openssl ecparam -genkey -name prime256v1 -out $1.key; openssl req -x509 -key $1.key -subj /CN=$2 -out $1.crt; }
+    certificate server localhost; certificate client quorate_replication; certificate other other
+    cat client.crt other.crt >clients.crt
+    initdb -N -E UTF8 -U postgres -A trust data
+    printf 'local all all trust\\n%s' >hba
+    pg_ctl start -D data -l log -o "-h 127.0.0.1 -k $PWD --hba_file=$PWD/hba --wal_level=logical --wal_log_hints=on --wal_keep_size=1GB \
+        --ssl=on --ssl_cert_file=$PWD/server.crt --ssl_key_file=$PWD/server.key --ssl_ca_file=$PWD/clients.crt --password_encryption=scram-sha-256"
+    psql -c "ALTER ROLE postgres PASSWORD 'admin'"
+    """.formatted(ADMIN));
+        try (ServerSession admin = admin()) {
+            for (String statement : NodeRoles.statementsForSource(admin)) {
+                admin.execute(
+                        statement.endsWith(";")
+                                ? statement
+                                : "ALTER ROLE quorate_replication PASSWORD '" + PASSWORD + "'");
+            }
+            admin.execute(
+                    "CREATE ROLE \"the staff\"; CREATE ROLE anna LOGIN PASSWORD 'admin' IN ROLE \"the staff\"; CREATE ROLE bob LOGIN PASSWORD 'admin' IN ROLE anna");
+        }
+    }
+
+    @AfterEach
+    void remove() throws IOException {
+        servers.close();
+    }
+
+    @Test
+    void a_new_node_and_its_later_clones_admit_only_the_clients_of_the_source() throws Exception {
+        rules(
+                NODES
+                        + "scram-sha-256\nhost all bob all radius radiusservers=127.0.0.1 radiussecrets=hidden\nhost all +\"the staff\" 127.0.0.0/8 md5");
+        shell("psql -c 'REVOKE ALL ON FUNCTION pg_hba_file_rules() FROM quorate_replication'");
+        ClusterState state = follow(source(""));
+        assertThat(admitted(node)).isEmpty();
+        assertThat(problems(state)).contains("source_rules_missing", "GRANT EXECUTE");
+
+        shell("psql -c 'GRANT ALL ON FUNCTION pg_hba_file_rules() TO quorate_replication'");
+        assertThat(problems(state)).doesNotContain("source");
+        List<String> expected = List.of("postgres require", "anna disable");
+        servers.await(
+                () -> admitted(node).equals(expected), () -> admitted(node).toString());
+        assertThat(node.server().context().problems().all().toString())
+                .contains("source's: ", "wal_level", "bob all radius")
+                .doesNotContain("hidden");
+
+        rules(NODES + "scram-sha-256");
+        assertThat(problems(state)).contains("access_wider_than_source", "the staff");
+
+        List<String> unused = node.upkeep().reconcile(false, LIMIT);
+        node.done(node.server().stopFast(LIMIT));
+        node.done(node.restartAgent().startFenced(LIMIT));
+        servers.promote(node, 5);
+        servers.makeStandby(servers.node(2), node);
+        assertThat(admitted(servers.node(2))).isEqualTo(expected);
+    }
+
+    @Test
+    void an_existing_node_keeps_its_rules_and_gets_a_problem_until_they_are_replaced() throws Exception {
+        rules(NODES + "scram-sha-256");
+        Files.writeString(node.settings().userHba(), HbaText.DEFAULT_LINES);
+        ClusterState state = follow(source(""));
+        shell("psql -c 'REVOKE ALL ON FUNCTION pg_hba_file_rules() FROM quorate_replication'");
+        assertThat(problems(state)).contains("access_wider_than_source", "every role from every address");
+        shell("psql -c 'GRANT ALL ON FUNCTION pg_hba_file_rules() TO quorate_replication'");
+        assertThat(problems(state)).contains("access_wider_than_source", "'host all all all scram-sha-256'");
+        assertThat(admitted(node)).contains("postgres disable");
+
+        Files.delete(node.settings().userHba());
+        assertThat(problems(state)).doesNotContain("source");
+        servers.await(
+                () -> admitted(node).equals(List.of("postgres require")),
+                () -> admitted(node).toString());
+    }
+
+    @Test
+    void the_source_is_verified_and_gets_a_client_certificate() throws Exception {
+        rules(NODES.replace("host", "hostssl") + "scram-sha-256 clientcert=verify-full");
+        String client = " sslcert=~/client.crt sslkey=~/client.key";
+        String verified = "sslmode=verify-full sslrootcert=~/server.crt" + client;
+        assertThat(check("")).contains("add sslcert and sslkey").doesNotContain("is ready");
+        assertThat(check(client.replace("client", "other")))
+                .contains("sslcert has \"other\"")
+                .doesNotContain("is ready");
+        assertThat(check(verified)).contains("is ready");
+
+        assertThat(probe(verified.replace("server", "other"))).contains("is running", "SSL error");
+        assertThat(probe(verified.replace("server", "absent"))).contains("absent.crt");
+        assertThat(probe(verified + " host=127.0.0.1")).contains("could not be verified");
+        assertThat(probe(verified + " host=127.0.0.1 sslmode=verify-ca")).contains("is a primary");
+        assertThat(probe("sslmode=require" + client)).contains("is a primary");
+        shell("chmod 644 client.key");
+        assertThat(probe(verified)).contains("chmod 600");
+        shell("chmod 600 client.key");
+
+        rules(NODES.replace("host", "hostssl") + "cert");
+        assertThat(check("sslmode=require" + client)).contains("has the method cert");
+        assertThat(problems(follow(source(verified)))).doesNotContain("source");
+        assertThat(node.query("SHOW primary_conninfo").get(0)).contains("sslmode=verify-full");
+    }
+
+    @Test
+    void only_a_verified_an_allowed_or_an_earlier_source_gets_the_password_in_clear_text() throws Exception {
+        rules(NODES + "password");
+        assertThat(probe("")).contains("asks for the password in clear text");
+        assertThat(check("")).contains("has the method password");
+        assertThat(SourcePreflight.supportsTls(source(""), PASSWORD)).isFalse();
+        for (String options : List.of(
+                "allow_cleartext_password=true",
+                "allow_cleartext_password=true sslmode=require",
+                "sslmode=verify-ca sslrootcert=~/server.crt")) {
+            assertThat(probe(options)).contains("is a primary");
+        }
+        Source earlier = source("").with(SourceLogin.UNSPECIFIED);
+        try (SourceProbe probe = new SourceProbe(earlier, PASSWORD, LIMIT)) {
+            assertThat(probe.ask(List.of(), false).get(0).describe()).contains("is a primary");
+            assertThat(probe.askingForClearText()).containsExactly(address);
+        }
+        follow(earlier);
+
+        boolean hasRequireAuth =
+                DataDirectoryProbe.majorVersion(node.settings().data()).orElseThrow() >= 16;
+        node.done(node.server()
+                .follow(
+                        Upstream.ofSource(source(hasRequireAuth ? "" : "sslmode=require"), address, new Epoch(2)),
+                        LIMIT));
+        servers.await(
+                () -> node.log()
+                        .contains(hasRequireAuth ? "requested a cleartext password" : "channel binding required"),
+                () -> "the WAL receiver withholds the password");
+    }
+
+    private ClusterState follow(Source source) {
+        SourceServer server = new SourceServer(address, true, new WalPosition(new Timeline(1), new Lsn(1)), List.of());
+        ClusterState state = ClusterStates.bootstrapped()
+                .change()
+                .standby(Optional.of(new StandbyCluster(
+                        StandbyCluster.Phase.FOLLOWING, source, Epoch.NONE, Optional.of(server), Optional.empty())))
+                .build();
+        node.server().context().cluster().set(state);
+        Upstream upstream = Upstream.ofSource(source, address, new Epoch(1));
+        node.done(node.server().cloneFrom(upstream, LIMIT));
+        node.done(node.server().startFenced(LIMIT));
+        node.done(node.server().follow(upstream, LIMIT));
+        servers.await(() -> node.observe().receiver().isStreaming(), () -> "the node streams");
+        return state;
+    }
+
+    private String problems(ClusterState state) throws IOException {
+        access.check(state);
+        return node.server().context().problems().remarks().problems().toString();
+    }
+
+    /** Returns the logins that succeed, each as a role and an sslmode. */
+    private static List<String> admitted(TestServer server) {
+        return Stream.of("postgres disable", "postgres require", "anna disable", "bob require")
+                .filter(login -> server.runManually(
+                                "psql",
+                                "-Xc",
+                                "",
+                                "host=127.0.0.1 sslcert=/none dbname=postgres password=admin port="
+                                        + server.settings().port() + " user=" + login.replace(" ", " sslmode="))
+                        .isSuccess())
+                .toList();
+    }
+
+    private Source source(String options) {
+        return ConnectionString.parse(
+                        "host=localhost port=" + plain.settings().port() + " " + options.replace("~", home.toString()))
+                .toSource("", "");
+    }
+
+    private String probe(String options) throws InterruptedException {
+        try (SourceProbe probe = new SourceProbe(source(options), PASSWORD, LIMIT)) {
+            return probe.ask(List.of(), false).get(0).describe();
+        }
+    }
+
+    private String check(String options) throws IOException, InterruptedException {
+        return new SourceCheck(
+                        source(options),
+                        "postgres",
+                        "admin",
+                        Optional.of(plain.settings().binaries()))
+                .run()
+                .lines()
+                .toString();
+    }
+
+    private ServerSession admin() throws SQLException {
+        return ServerSessions.openSource(
+                Upstream.ofSource(source(""), address, Epoch.NONE), "postgres", "admin", false, Deadline.in(LIMIT));
+    }
+
+    private void rules(String more) throws IOException {
+        Files.writeString(home.resolve("hba"), "local all postgres trust\n" + ADMIN + more + "\n");
+        shell("pg_ctl reload -D data; psql -c ''");
+    }
+
+    private void shell(String script) {
+        ProgramRun run = plain.runManually(
+                "/bin/sh",
+                "-ec",
+                "umask 077; cd %s; export PATH=%s:$PATH PGHOST=$PWD PGUSER=postgres PGPORT=%d\n"
+                                .formatted(
+                                        home,
+                                        plain.settings().binaries(),
+                                        plain.settings().port())
+                        + script);
+        assertThat(run.isSuccess()).as(run.output()).isTrue();
+    }
+}
