@@ -67,6 +67,7 @@ nav:
       - secure/security.md
       - secure/client-authentication.md
       - secure/certificates.md
+      - secure/source.md
   - Back up:
       - backup/backup.md
       - backup/backup-repositories.md
