@@ -64,17 +64,21 @@ public enum ProblemCode {
             ProblemSeverity.ADVICE,
             "a source host that has not been verified asks for the password in clear text",
             Hint.of(
-                    "use scram-sha-256 for quorate_replication on that host. Otherwise, on a standby cluster, repeat 'clusterctl standby-cluster demote' with sslmode=verify-full or allow_cleartext_password=true in --source; after a promotion, run 'clusterctl standby-cluster forget'")),
+                    "use scram-sha-256 for quorate_replication on that host. Otherwise, on a standby cluster, repeat 'clusterctl standby-cluster demote' with sslmode=verify-full or allow_cleartext_password=true in --source; after a promotion, run 'clusterctl standby-cluster forget'",
+                    "clusterctl standby-cluster demote",
+                    "clusterctl standby-cluster forget")),
     SOURCE_RULES_MISSING(
             ProblemSeverity.NODE,
             "the node rejects clients, because it lacks the source's pg_hba.conf rules",
             Hint.of(
-                    "remove the cause, or add the rules with 'clusterctl settings set --add-hba' or to the node's pg_hba.user.conf")),
+                    "remove the cause, or add the rules with 'clusterctl settings edit' or to the node's pg_hba.user.conf",
+                    "clusterctl settings edit")),
     ACCESS_WIDER_THAN_SOURCE(
             ProblemSeverity.ADVICE,
             "the node's pg_hba.conf rules may be weaker than the source's",
             Hint.of(
-                    "correct the cluster-wide rules, or move the node's pg_hba.user.conf away, so that the agent copies the source's rules; if the difference is intended, run 'clusterctl settings set standby.allow_wider_access=on'")),
+                    "correct the cluster-wide rules, or move the node's pg_hba.user.conf away, so that the agent copies the source's rules; if the difference is intended, run 'clusterctl settings set standby.allow_wider_access=on'",
+                    "clusterctl settings set standby.allow_wider_access=on")),
     SOURCE_DIFFERS(
             ProblemSeverity.NOTE,
             "rules or parameters differ from the source's",

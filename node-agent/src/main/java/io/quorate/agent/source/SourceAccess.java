@@ -48,6 +48,10 @@ final class SourceAccess {
 
     private Map<String, String> sourceParameters = Map.of();
     private Optional<String> obstacle = Optional.empty();
+
+    /** True if the obstacle lasts until the operator acts, unlike a restart or a switchover of the source. */
+    private boolean isObstacleLasting;
+
     private boolean isReloadDue;
 
     SourceAccess(ServerContext context) {
@@ -113,7 +117,7 @@ final class SourceAccess {
                         Deadline.in(SourceCheck.TIMEOUT))) {
             sourceParameters = parameters(source, "source IN ('configuration file', 'command line')");
             ServerRules rules = ServerRules.read(source, context.settings().superuser())
-                    .orElseThrow(() -> new OperationFailed(host.get().address() + " does not accept clients"));
+                    .orElseThrow(() -> new SQLException(host.get().address() + " does not accept clients"));
             sourceRules = Optional.of(rules);
             if (context.userFiles().awaitsSourceRules() && context.userFiles().takeSourceRules(rules.copy(source))) {
                 isReloadDue = true;
@@ -124,6 +128,7 @@ final class SourceAccess {
             }
         } catch (SQLException | OperationFailed e) {
             obstacle = Optional.of(String.valueOf(e.getMessage()));
+            isObstacleLasting = e instanceof OperationFailed;
         }
     }
 
@@ -139,7 +144,7 @@ final class SourceAccess {
         });
         if (obstacle.isPresent()) {
             boolean isOpen = sourceRules.isEmpty() && own.rules().containsAll(DEFAULT_RULE.rules());
-            (isOpen ? wider : notes)
+            (isOpen && isObstacleLasting ? wider : notes)
                     .add((isOpen ? "this node admits every role from every address, and " : "")
                             + "could not read the source's pg_hba.conf rules: " + obstacle.get());
         }
