@@ -1,6 +1,7 @@
 package io.quorate.agent.detach;
 
 import io.quorate.agent.detach.ConfigurationRestore.ClusterSettings;
+import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.config.DataDirectoryRules;
 import io.quorate.agent.postgres.config.OriginalConfiguration;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -42,7 +43,7 @@ final class StandaloneServer {
                 + " node's " + context.settings().userConfig() + " and "
                 + context.settings().userHba()
                 + ", and the TLS certificate that the agent provided no longer apply");
-        if (keepRules(own, values)) {
+        if (keepRules(own, values, cluster.last())) {
             report.add(
                     "that pg_hba.conf has the rules that applied to this node's clients; hostssl rules need a TLS certificate");
             cluster = new ClusterSettings(
@@ -63,8 +64,8 @@ final class StandaloneServer {
         return report;
     }
 
-    /** Updates the server's pg_hba.conf if Quorate has written it. Returns true if it has this node's rules. */
-    private boolean keepRules(OwnConfiguration own, ParameterValues values) throws IOException {
+    /** Updates the server's pg_hba.conf if Quorate has written it. Returns true if it has this node's and the last cluster-wide rules. */
+    private boolean keepRules(OwnConfiguration own, ParameterValues values, PostgresSettings last) throws IOException {
         DataDirectoryRules rules = new DataDirectoryRules(context);
         if (!own.file().startsWith(context.files().data())
                 || values.values().containsKey("hba_file")
@@ -78,8 +79,11 @@ final class StandaloneServer {
             report.add("warning: review pg_hba.conf, because this node's rules could not be read: " + e.getMessage());
             return false;
         }
-        changes.write(DataDirectoryRules.NAME, text);
-        return true;
+        boolean isComplete = RawText.readable(text).lines().toList().containsAll(last.hbaLines());
+        if (isComplete) {
+            changes.write(DataDirectoryRules.NAME, text);
+        }
+        return isComplete;
     }
 
     private static PostgresSettings withoutRules(PostgresSettings settings) {

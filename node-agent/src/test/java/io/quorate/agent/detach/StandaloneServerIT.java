@@ -165,7 +165,7 @@ class StandaloneServerIT {
         a.done(a.server().stopFast(LIMIT));
         servers.promote(b, 3);
         b.query("SELECT slot_name FROM pg_create_logical_replication_slot('consumer', 'pgoutput')");
-        b.execute("BEGIN; CREATE TABLE prepared (); PREPARE TRANSACTION 'open'");
+        b.execute("BEGIN; SET LOCAL ROLE postgres; CREATE TABLE prepared (); PREPARE TRANSACTION 'open'");
         b.execute("ALTER SYSTEM SET temp_buffers = '9MB'");
         b.done(b.server().stopFast(LIMIT));
         new AdoptionSettings(b.settings().state()).saveFrom(List.of(adoption()));
