@@ -142,7 +142,7 @@ source:
   #key_file: /etc/quorate/source.key
   # With true, a source that has not been verified gets the password in clear text if it asks for that, as LDAP does.
   # Unit: true or false. Default: false.
-  allow_cleartext_password: false
+  allow_cleartext: false
   # The source's pgBackRest stanza, from which the nodes read backups and WAL.
   # Unit: name. Default: none.
   #stanza: west

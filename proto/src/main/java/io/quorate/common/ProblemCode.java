@@ -64,7 +64,7 @@ public enum ProblemCode {
             ProblemSeverity.ADVICE,
             "a source host that has not been verified asks for the password in clear text",
             Hint.of(
-                    "use scram-sha-256 for quorate_replication on that host. Otherwise, on a standby cluster, repeat 'clusterctl standby-cluster demote' with sslmode=verify-full or allow_cleartext_password=true in --source; after a promotion, run 'clusterctl standby-cluster forget'",
+                    "use scram-sha-256 for quorate_replication on that host. Otherwise, on a standby cluster, repeat 'clusterctl standby-cluster demote' with sslmode=verify-full or allow_cleartext=true in --source; after a promotion, run 'clusterctl standby-cluster forget'",
                     "clusterctl standby-cluster demote",
                     "clusterctl standby-cluster forget")),
     SOURCE_RULES_MISSING(

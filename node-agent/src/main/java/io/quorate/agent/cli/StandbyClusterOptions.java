@@ -81,7 +81,7 @@ final class StandbyClusterOptions {
         settings.put("source.verify_host_name", login.verification() == Verification.CA ? "false" : "");
         settings.put("source.cert_file", login.certificate());
         settings.put("source.key_file", login.key());
-        settings.put("source.allow_cleartext_password", login.clearText() == ClearText.ALLOWED ? "true" : "");
+        settings.put("source.allow_cleartext", login.clearText() == ClearText.ALLOWED ? "true" : "");
         settings.values().removeIf(String::isEmpty);
         return settings;
     }

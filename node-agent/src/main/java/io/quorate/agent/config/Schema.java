@@ -126,7 +126,7 @@ final class Schema {
     static final Setting<Path> SOURCE_KEY_FILE =
             Setting.optional("source.key_file", Scope.FILE, Format.PATH, "none, the key is read from source.cert_file");
     static final Setting<Boolean> SOURCE_CLEAR_TEXT =
-            Setting.defaulted("source.allow_cleartext_password", Scope.SHARED, Format.SWITCH, "false");
+            Setting.defaulted("source.allow_cleartext", Scope.SHARED, Format.SWITCH, "false");
     static final Setting<String> SOURCE_STANZA = Setting.optional("source.stanza", Scope.SHARED, Format.STANZA, "none");
     static final Setting<Path> SOURCE_REPOSITORY = Setting.optional(
             "source.repository", Scope.FILE, Format.PATH, "the repository in pgBackRest's configuration file");

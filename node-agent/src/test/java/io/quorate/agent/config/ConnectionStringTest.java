@@ -40,7 +40,7 @@ class ConnectionStringTest {
                 "host=a sslkey=|absolute path",
                 "host=a sslcert=/c|require each other",
                 "host=a sslmode=require sslrootcert=/ca|require each other",
-                "host=a allow_cleartext_password=1|true or false",
+                "host=a allow_cleartext=1|true or false",
                 "host=a user=|for user",
                 "host=|invalid host"
             })
@@ -99,11 +99,11 @@ class ConnectionStringTest {
 
     @Test
     void only_the_same_hosts_keep_getting_a_password_in_clear_text() {
-        for (Source previous : List.of(
-                source("host=a allow_cleartext_password=true"), source("host=a").with(SourceLogin.UNSPECIFIED))) {
+        for (Source previous :
+                List.of(source("host=a allow_cleartext=true"), source("host=a").with(SourceLogin.UNSPECIFIED))) {
             assertThat(after(previous, "host=a")).isEqualTo(previous);
             assertThat(after(previous, "host=a,b").login()).isEqualTo(SourceLogin.DEFAULT);
-            assertThat(after(previous, "host=a allow_cleartext_password=false")).isEqualTo(source("host=a"));
+            assertThat(after(previous, "host=a allow_cleartext=false")).isEqualTo(source("host=a"));
         }
     }
 

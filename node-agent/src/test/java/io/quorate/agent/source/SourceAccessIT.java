@@ -163,8 +163,8 @@ class SourceAccessIT {
         assertThat(check("")).contains("has the method password");
         assertThat(SourcePreflight.supportsTls(source(""), PASSWORD)).isFalse();
         for (String options : List.of(
-                "allow_cleartext_password=true",
-                "allow_cleartext_password=true sslmode=require",
+                "allow_cleartext=true",
+                "allow_cleartext=true sslmode=require",
                 "sslmode=verify-ca sslrootcert=~/server.crt")) {
             assertThat(probe(options)).contains("is a primary");
         }

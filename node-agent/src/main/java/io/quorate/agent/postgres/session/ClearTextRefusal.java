@@ -31,7 +31,7 @@ public final class ClearTextRefusal implements AuthenticationPlugin {
 
         PasswordWithheld() {
             super(
-                    "the server asks for the password in clear text, but has not been verified: use scram-sha-256 in its pg_hba.conf, or add sslmode=verify-full or allow_cleartext_password=true to --source",
+                    "the server asks for the password in clear text, but has not been verified: use scram-sha-256 in its pg_hba.conf, or add sslmode=verify-full or allow_cleartext=true to --source",
                     PSQLState.CONNECTION_REJECTED);
         }
     }
