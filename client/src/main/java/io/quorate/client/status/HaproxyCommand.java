@@ -95,8 +95,11 @@ public final class HaproxyCommand implements Callable<Integer> {
         if (!UriCommand.knowsNodes(status, invocation)) {
             return ExitCode.NO_QUORUM;
         }
-        HaproxyText haproxy = new HaproxyText(
-                status, host -> dns.equals("auto") ? HaproxyHost.find(host) : HaproxyHost.of(host, dns.equals("on")));
+        HaproxyText haproxy = new HaproxyText(status, host -> switch (dns) {
+            case "auto" -> HaproxyHost.find(host);
+            case "on" -> HaproxyHost.find(host).followed();
+            default -> HaproxyHost.fixed(host);
+        });
         if (!haproxy.closedNodes().isEmpty()) {
             invocation.progress(
                     "clusterctl: refused: HAProxy would be unable to reach the health checks of "

@@ -15,19 +15,17 @@ import java.util.stream.Stream;
  */
 record HaproxyHost(String name, boolean isIpv6, boolean isFollowed) {
     /** Returns the name as it is, with the address family that this host finds for it. */
-    static HaproxyHost of(String host, boolean isFollowed) {
+    static HaproxyHost fixed(String host) {
         List<String> addresses = getent("ahosts", "--", host);
         return new HaproxyHost(
-                host,
-                !addresses.isEmpty() && addresses.stream().noneMatch(word -> word.matches("[0-9.]+")),
-                isFollowed);
+                host, !addresses.isEmpty() && addresses.stream().noneMatch(word -> word.matches("[0-9.]+")), false);
     }
 
     /** Returns a followed name with its search domain if DNS has an address that this host uses for it. */
     static HaproxyHost find(String host) {
-        HaproxyHost fixed = of(host, false);
+        HaproxyHost fixed = fixed(host);
         List<String> answer = inDns(host);
-        if (answer.size() < 3 || !getent("ahosts", "--", host).contains(answer.get(0))) {
+        if (answer.size() < 3 || isOverridden(host, answer.get(0))) {
             return fixed;
         }
         // An alias is kept, because it may point to another host later. It is probably in the domain of its target.
@@ -53,6 +51,17 @@ record HaproxyHost(String name, boolean isIpv6, boolean isFollowed) {
                 + (isFollowed
                         ? " resolvers dns init-addr 255.255.255.255 resolve-opts allow-dup-ip resolve-prefer " + family
                         : "");
+    }
+
+    /** Returns true if /etc/hosts has another address. Debian's loopback entry for the host itself does not count. */
+    private static boolean isOverridden(String host, String address) {
+        return getent("ahosts", "--", host).stream()
+                .noneMatch(word -> word.equals(address) || word.equals("127.0.1.1"));
+    }
+
+    /** Returns this name as a followed one, even if this host does not find it in DNS. */
+    HaproxyHost followed() {
+        return new HaproxyHost(name, isIpv6, true);
     }
 
     private static List<String> inDns(String name) {

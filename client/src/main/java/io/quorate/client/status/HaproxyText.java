@@ -167,7 +167,10 @@ final class HaproxyText {
         if (reads.maxLag().isPresent()) {
             return reads.fallsBackToPrimary() ? toPrimary + "\n" : "";
         }
-        String toLagging = lines(node -> "use-server " + name(node) + " if " + NO_CURRENT_STANDBY);
+        // These rules are not balanced, so each node first gets a random share.
+        String toLagging = lines(node -> "use-server " + name(node) + " if " + NO_CURRENT_STANDBY + " { rand("
+                        + (nodes.size() - nodes.indexOf(node)) + ") eq 0 }")
+                + lines(node -> "use-server " + name(node) + " if " + NO_CURRENT_STANDBY);
         return reads.fallsBackToPrimary()
                 ? lines(node -> "acl has_standby srv_is_up(standbys/" + name(node) + ")") + toPrimary
                         + " { nbsrv(agents) gt 0 } || !has_standby\n" + toLagging
