@@ -152,6 +152,8 @@ final class RunAsOwner {
         }
         List<String> command = new ArrayList<>(List.of(
                 "setpriv",
+                // SIGKILL for the job does not reach the command in its own session.
+                "--pdeathsig=TERM",
                 "--reuid=" + user,
                 "--regid=" + (hasAccount ? account.output().strip() : group),
                 hasAccount ? "--init-groups" : "--clear-groups",

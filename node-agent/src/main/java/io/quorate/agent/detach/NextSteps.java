@@ -95,8 +95,8 @@ record NextSteps(ServerContext context, OwnConfiguration own, ParameterValues va
     }
 
     private String asOwner() throws IOException {
-        // runuser alone would leave root's controlling terminal to that user.
-        return "setsid -w runuser -u "
+        // Without --pty, runuser would leave root's terminal to that user.
+        return "runuser --pty -u "
                 + shellQuote(Files.getOwner(context.files().data()).getName()) + " -- ";
     }
 
