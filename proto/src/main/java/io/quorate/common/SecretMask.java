@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Removes secrets from output. A parameter or a rule is masked before it becomes part of a message, because only then are its
@@ -16,6 +17,12 @@ public final class SecretMask {
     public static final String USER_OUTPUT = "output=";
 
     private static final Pattern PROGRAM = Pattern.compile("[\\w./-]+(?= |$)");
+
+    /** Matches the archive_command of {@code backup setup}, which has only a stanza and paths. */
+    private static final Pattern PGBACKREST =
+            Pattern.compile("pgbackrest(?: --(?:stanza|config|repo1-path)=(?:[\\w./-]|'[^']*+'|\\\\')++)++"
+                    + Pattern.quote(" --pg1-path=\"${PGDATA:-$(pwd -P)}\" archive-push \"%p\""));
+
     private static final Pattern SWITCH =
             Pattern.compile("(?i)on|off|true|false|yes|no|-?[0-9]{0,3}|[0-9]+ ?(?:[kMGT]B|ms|s|min|h)");
 
@@ -50,6 +57,7 @@ public final class SecretMask {
                             + "\": ?(?=\")|[?&]sig(?:nature)?=)(?!(?:yes|no)\\s)",
                     VALUE),
             quotation("--[a-z0-9-]{0,40}" + LABEL + " (?!-)|sshpass -p ?+", VALUE),
+            quotation(" (?:-u|--user)[ =]?['\"]?[\\w.@-]++:", VALUE),
             quotation("://[^/\\s:@]*+:", "[^/\\s]+(?=@)"));
 
     /** Every quotation contains one of these. Searching for them first keeps ordinary log lines cheap. */
@@ -68,6 +76,7 @@ public final class SecretMask {
             "key",
             "authorization",
             "sig",
+            "-u",
             "://");
 
     private static final Pattern INVALID_VALUE =
@@ -84,7 +93,9 @@ public final class SecretMask {
         String name = parameter.toLowerCase(Locale.ROOT);
         if (name.endsWith("_command") && !value.isEmpty()) {
             Matcher program = PROGRAM.matcher(value);
-            return program.matches() ? value : program.lookingAt() ? program.group() + " " + HIDDEN : HIDDEN;
+            return program.matches() || PGBACKREST.matcher(value).matches()
+                    ? value
+                    : program.lookingAt() ? program.group() + " " + HIDDEN : HIDDEN;
         }
         boolean isHarmless = (KNOWN_NAME.matcher(name).matches() && !name.contains("conninfo"))
                 || SWITCH.matcher(value).matches();
@@ -101,6 +112,16 @@ public final class SecretMask {
         return text(RULE_SECRET.matcher(rule).replaceFirst("$1" + HIDDEN));
     }
 
+    /** Identifies a line that could not be parsed, so that the position of a secret is unknown. */
+    public static String firstWord(String line) {
+        return line.strip().replaceFirst("(?s)[\\s=].*", " ...");
+    }
+
+    /** Returns true if the text was copied from masked output. */
+    public static boolean isMasked(String text) {
+        return text.matches("(?s).*\\(hidden( [0-9]+)?\\).*");
+    }
+
     /** Returns an SQL statement up to its first string constant or comment. */
     public static String statement(String statement) {
         return statement.replaceFirst("(?s)(?:'|\\$(?![0-9])|--|/\\*).*", HIDDEN);
@@ -109,7 +130,11 @@ public final class SecretMask {
     /** Returns the output of a shell command without the arguments that it repeats. Paths and option names are kept. */
     public static String output(String command, String output) {
         String rest = text(output);
-        for (String argument : arguments(command).stream().skip(1).toList()) {
+        for (String argument : arguments(command).stream()
+                .skip(1)
+                // A quoted command is repeated with its placeholders replaced.
+                .flatMap(each -> each.contains("%") ? arguments(each).stream() : Stream.of(each))
+                .toList()) {
             if (argument.length() > 3 && !argument.startsWith("/") && !argument.startsWith("--")) {
                 rest = rest.replaceAll("(?<!\\p{Alnum})" + Pattern.quote(argument) + "(?!\\p{Alnum})", HIDDEN);
             }

@@ -17,6 +17,7 @@ class SecretMaskTest {
                 "+ AWS_SECRET_ACCESS_KEY=zq7 upload --repo1-cipher-pass=zq7 --api-token zq7",
                 "curl -H 'Authorization: Bearer zq7' -H 'X-Vault-Token: zq7' https://a:zq7@zq7@b/c?sig=zq7",
                 "{\"password\": \"zq7 zq7\"}",
+                "+ curl -u ann:zq7",
                 "radiussecrets=\"zq7 zq7\",\"zq7 zq7\"",
                 "DETAIL:  The failed archive command was: upload | send zq7",
                 "STATEMENT:  SELECT f(\n\t'zq7')",

@@ -1,6 +1,7 @@
 package io.quorate.client.settings;
 
 import io.quorate.common.HbaRule;
+import io.quorate.common.SecretMask;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -36,19 +37,19 @@ final class HbaOrder {
     /** Returns a message if the rule at this index may not do what its author expects from appending it. */
     static Optional<String> remark(List<String> lines, int index) {
         return HbaRule.parse(lines.get(index)).flatMap(rule -> {
-            String name = "'" + lines.get(index) + "'";
+            String name = "'" + SecretMask.rule(lines.get(index)) + "'";
             String hint = "; change the order with 'clusterctl settings edit'";
             List<String> before = lines.subList(0, index);
             List<String> after = lines.subList(index + 1, lines.size());
             boolean isPartial = rule.rejects() && !rule.isFinalReject();
             return first(before, other -> other.covers(rule))
-                    .map(at -> "warning: " + name + " has no effect, because '" + before.get(at) + "' matches first"
-                            + hint)
+                    .map(at -> "warning: " + name + " has no effect, because '" + SecretMask.rule(before.get(at))
+                            + "' matches first" + hint)
                     .or(() -> first(before, other -> isPartial && accepts(other, rule))
-                            .map(at -> "warning: " + name + " does not reject the clients that '" + before.get(at)
-                                    + "' accepts first" + hint))
+                            .map(at -> "warning: " + name + " does not reject the clients that '"
+                                    + SecretMask.rule(before.get(at)) + "' accepts first" + hint))
                     .or(() -> first(after, other -> isPartial && accepts(other, rule))
-                            .map(at -> name + " is placed before '" + after.get(at)
+                            .map(at -> name + " is placed before '" + SecretMask.rule(after.get(at))
                                     + "', which would otherwise accept its clients"));
         });
     }

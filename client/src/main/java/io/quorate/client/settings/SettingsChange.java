@@ -9,6 +9,7 @@ import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.ProgressWait;
 import io.quorate.client.invocation.Requester;
 import io.quorate.client.invocation.TimeOfDay;
+import io.quorate.common.SecretMask;
 import io.quorate.proto.v1.ChangeSettingsReply;
 import io.quorate.proto.v1.ChangeSettingsRequest;
 import io.quorate.proto.v1.ClusterStatus;
@@ -94,6 +95,12 @@ public final class SettingsChange {
         SettingsDraft before = SettingsDraft.of(last);
         SettingsDifference difference = SettingsDifference.between(before, draft);
         requireReadable(difference);
+        difference.added().stream().filter(SecretMask::isMasked).findFirst().ifPresent(line -> {
+            throw new ParameterException(
+                    command,
+                    "invalid value in \"" + SecretMask.firstWord(line) + "\": replace " + SecretMask.HIDDEN
+                            + " with the real value, which 'clusterctl settings show' and 'diff' print for operators");
+        });
         if (difference.isEmpty()) {
             printResult(last, difference, new TreeMap<>());
             return ExitCode.OK;
@@ -139,7 +146,7 @@ public final class SettingsChange {
                 .ifPresent(line -> {
                     throw new ParameterException(
                             command,
-                            "\"" + line
+                            "\"" + SecretMask.firstWord(line)
                                     + "\" contains a character that is not valid UTF-8: save the file as UTF-8, or use a"
                                     + " UTF-8 locale (LC_ALL=C.UTF-8) for command-line arguments");
                 });

@@ -65,7 +65,8 @@ public record SettingsDraft(
     public SettingsDraft with(String assignment) {
         int equals = assignment.indexOf('=');
         if (equals <= 0) {
-            throw new IllegalArgumentException("invalid value \"" + assignment + "\": expected NAME=VALUE");
+            throw new IllegalArgumentException(
+                    "invalid value \"" + SecretMask.firstWord(assignment) + "\": expected NAME=VALUE");
         }
         SortedMap<String, String> changed = new TreeMap<>(parameters);
         String name = assignment.substring(0, equals).strip().toLowerCase(Locale.ROOT);
@@ -203,7 +204,7 @@ public record SettingsDraft(
     /** Returns the same lines as {@link #lines()} with their secrets masked. */
     List<String> maskedLines() {
         SortedMap<String, String> masked = new TreeMap<>(parameters);
-        masked.replaceAll((name, value) -> BackupLocation.isGenerated(value) ? value : SecretMask.value(name, value));
+        masked.replaceAll(SecretMask::value);
         return format(masked, hbaLines.stream().map(SecretMask::rule).toList());
     }
 
@@ -243,7 +244,7 @@ public record SettingsDraft(
                 }
             } else if (!line.isEmpty() && !line.startsWith("#")) {
                 throw new IllegalArgumentException(
-                        "invalid line \"" + line
+                        "invalid line \"" + SecretMask.firstWord(line)
                                 + "\": expected NAME = VALUE, a pg_hba.conf rule, 'ident' followed by a pg_ident.conf line, or 'slot' followed by a slot name");
             }
         }

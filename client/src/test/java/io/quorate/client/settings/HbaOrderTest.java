@@ -71,4 +71,11 @@ class HbaOrderTest {
             lines.remove(position);
         }
     }
+
+    @Test
+    void a_remark_has_no_password_of_another_rule() {
+        assertThat(HbaOrder.remark(List.of("host all bob all reject", "host all all all ldap ldapbindpasswd=zq7"), 0)
+                        .orElseThrow())
+                .doesNotContain("zq7");
+    }
 }

@@ -12,6 +12,7 @@ import io.quorate.client.Statuses;
 import io.quorate.client.backup.BackupSettings;
 import io.quorate.client.cli.ClusterctlRunner;
 import io.quorate.client.invocation.ExitCode;
+import io.quorate.common.SecretMask;
 import io.quorate.proto.v1.ChangeSettingsReply;
 import io.quorate.proto.v1.ChangeSettingsRequest;
 import io.quorate.proto.v1.CheckNodeReply;
@@ -269,6 +270,16 @@ class SettingsCommandsTest {
         assertThat(result.out() + result.err())
                 .contains("archive_command = 'upload (hidden)'")
                 .doesNotContain("zq7");
+    }
+
+    @Test
+    void a_masked_value_is_not_stored_and_the_generated_command_is_not_masked() {
+        enableBackups("");
+        String generated = new BackupLocation("demo", "/it's here", "/a.conf").archiveCommand();
+
+        assertThat(run("settings", "set", "app.key=(hidden 1)").err()).contains("with the real value");
+        assertThat(agent.service().commands()).isEmpty();
+        assertThat(SecretMask.value("archive_command", generated)).isEqualTo(generated);
     }
 
     @ParameterizedTest

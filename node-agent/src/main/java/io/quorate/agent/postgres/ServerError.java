@@ -80,7 +80,7 @@ public final class ServerError {
             return Optional.empty();
         }
         Pattern own = Pattern.compile("\\b" + end.group(1) + "\\b");
-        String startupLines = LINES.splitAsStream(logged.substring(0, end.start()))
+        String startupLines = LINES.splitAsStream(SecretMask.text(logged.substring(0, end.start())))
                 .filter(line -> own.matcher(line).find())
                 .collect(Collectors.joining("\n"));
         return last(startupLines, text -> true).or(() -> startupError(logged));
@@ -97,7 +97,7 @@ public final class ServerError {
         List<String> found = new ArrayList<>();
         String before = "";
         boolean isOpen = false;
-        for (String line : LINES.splitAsStream(logged).toList()) {
+        for (String line : LINES.splitAsStream(SecretMask.text(logged)).toList()) {
             Matcher parts = MESSAGE.matcher(line);
             if (line.startsWith("\t") || !parts.find()) {
                 continue;

@@ -93,4 +93,12 @@ class ServerErrorTest {
                 .endsWith("\uDE00...")
                 .hasSize(603);
     }
+
+    @Test
+    void a_command_with_a_pipe_is_masked_before_the_log_is_split() {
+        assertThat(
+                        ServerError.promotionError(
+                                "[7] FATAL:  recovery_end_command \"notify zq7 | b\": command not found\nLOG:  startup process (PID 7) exited"))
+                .contains("recovery_end_command (hidden): command not found");
+    }
 }

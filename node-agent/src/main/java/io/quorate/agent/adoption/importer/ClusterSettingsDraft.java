@@ -1,6 +1,8 @@
 package io.quorate.agent.adoption.importer;
 
 import io.quorate.agent.settings.NodeSettings;
+import io.quorate.common.LikelySecrets;
+import io.quorate.common.SecretMask;
 import io.quorate.consensus.model.PermanentSlot;
 import io.quorate.consensus.model.PostgresSettings;
 import java.util.ArrayList;
@@ -18,6 +20,8 @@ import java.util.function.Supplier;
  */
 final class ClusterSettingsDraft {
     private static final String SEGMENTS = "wal_keep_segments";
+    private static final String SECRET =
+            "appears to contain a secret: complete it in the settings command, or move it to each node's own files";
     private static final int SEGMENT_MEGABYTES = 16;
 
     private final int standbys;
@@ -50,6 +54,9 @@ final class ClusterSettingsDraft {
         // Remove the line feed that ends a YAML block scalar, but keep trailing spaces, which are significant in
         // log_line_prefix.
         String value = entry.text().replaceFirst("\\n+$", "");
+        if (LikelySecrets.isParameter(name.toLowerCase(Locale.ROOT), value)) {
+            notes.remark(entry, SECRET);
+        }
         if (name.equalsIgnoreCase(SEGMENTS) && value.matches("[0-9]{1,6}")) {
             parameters.put("wal_keep_size", Integer.parseInt(value) * SEGMENT_MEGABYTES + "MB");
         } else {
@@ -94,6 +101,9 @@ final class ClusterSettingsDraft {
                 notes.remark(entry, refusal.get());
             } else {
                 allowed.add(line);
+                if (LikelySecrets.isInLine(line)) {
+                    notes.remark(entry, SECRET);
+                }
             }
         }
         return allowed;
@@ -107,7 +117,7 @@ final class ClusterSettingsDraft {
         try {
             return NodeSettings.refusals(next.get(), standbys).stream().findFirst();
         } catch (IllegalArgumentException e) {
-            return Optional.of("not imported: " + e.getMessage());
+            return Optional.of("not imported: " + SecretMask.text(String.valueOf(e.getMessage())));
         }
     }
 

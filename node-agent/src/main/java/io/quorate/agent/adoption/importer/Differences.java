@@ -1,6 +1,7 @@
 package io.quorate.agent.adoption.importer;
 
 import io.quorate.common.LikelySecrets;
+import io.quorate.common.SecretMask;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -135,7 +136,11 @@ final class Differences {
     }
 
     private static boolean isSecret(String name, String value) {
-        return LikelySecrets.isParameter(name, value) || LikelySecrets.isInLine(value);
+        String parameter = name.replaceFirst(".*\\.(parameters|recovery_conf)\\.", "");
+        return LikelySecrets.isParameter(name, value)
+                || LikelySecrets.isInLine(value)
+                || (!parameter.equals(name)
+                        && !SecretMask.value(parameter, value).equals(value));
     }
 
     private Optional<String> advice(String name) {

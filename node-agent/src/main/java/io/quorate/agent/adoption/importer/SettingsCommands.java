@@ -1,5 +1,7 @@
 package io.quorate.agent.adoption.importer;
 
+import io.quorate.common.LikelySecrets;
+import io.quorate.common.SecretMask;
 import io.quorate.consensus.model.PermanentSlot;
 import io.quorate.consensus.model.PostgresSettings;
 import java.util.ArrayList;
@@ -18,8 +20,10 @@ public final class SettingsCommands {
     /** Returns the command lines in execution order, or an empty list if there are no settings. */
     public static List<String> of(PostgresSettings settings) {
         List<String> arguments = new ArrayList<>();
-        settings.parameters().forEach((name, value) -> arguments.add(shellQuote(name + "=" + value)));
-        settings.hbaLines().forEach(line -> arguments.add("--add-hba " + shellQuote(line)));
+        settings.parameters()
+                .forEach((name, value) -> arguments.add(
+                        shellQuote(name + "=" + (LikelySecrets.isParameter(name, value) ? SecretMask.HIDDEN : value))));
+        settings.hbaLines().forEach(line -> arguments.add("--add-hba " + shellQuote(SecretMask.rule(line))));
         settings.identLines().forEach(line -> arguments.add("--add-ident " + shellQuote(line)));
         arguments.addAll(slots(settings, slot -> !slot.isLogical()));
         List<String> lines = new ArrayList<>(command(arguments));

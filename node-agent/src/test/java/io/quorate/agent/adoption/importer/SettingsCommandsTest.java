@@ -53,4 +53,16 @@ class SettingsCommandsTest {
         assertThat(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
                 .isEqualTo(String.join("\n", texts) + "\n");
     }
+
+    @Test
+    void secrets_are_left_for_the_operator_to_fill_in() {
+        PostgresSettings settings = new PostgresSettings(
+                Map.of("archive_command", "PGPASSWORD=zq7 push"),
+                List.of("host all all all ldap ldapbindpasswd=zq7"),
+                List.of());
+
+        assertThat(SettingsCommands.of(settings).toString())
+                .contains("archive_command=(hidden)")
+                .doesNotContain("zq7");
+    }
 }
