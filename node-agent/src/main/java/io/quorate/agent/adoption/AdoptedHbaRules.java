@@ -96,7 +96,8 @@ final class AdoptedHbaRules {
     private void adoptHbaRules(int skippedLines) throws IOException {
         UserFiles.requireLines(file);
         for (HbaLines.Line line : HbaLines.of(file)) {
-            if (line.file().equals(file) && line.number() <= skippedLines) {
+            if ((line.file().equals(file) && line.number() <= skippedLines)
+                    || HbaText.standaloneRoles().lines().anyMatch(line.text()::equals)) {
                 continue;
             }
             String text = RawText.readable(line.text());

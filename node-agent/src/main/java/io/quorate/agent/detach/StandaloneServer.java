@@ -69,6 +69,7 @@ final class StandaloneServer {
         DataDirectoryRules rules = new DataDirectoryRules(context);
         if (!own.file().startsWith(context.files().data())
                 || values.values().containsKey("hba_file")
+                || values.values().containsKey("ident_file")
                 || !rules.isOurs()) {
             return false;
         }
@@ -82,12 +83,26 @@ final class StandaloneServer {
         boolean isComplete = RawText.readable(text).lines().toList().containsAll(last.hbaLines());
         if (isComplete) {
             changes.write(DataDirectoryRules.NAME, text);
+            keepMappings(last.identLines());
         }
         return isComplete;
     }
 
+    /** Adds the mappings that the rules may need, for example to admit the superuser. */
+    private void keepMappings(List<String> mappings) throws IOException {
+        Path file = context.files().data().resolve("pg_ident.conf");
+        String text = Files.exists(file) ? RawText.read(file) : "";
+        List<String> missing = mappings.stream()
+                .map(RawText::of)
+                .filter(line -> text.lines().noneMatch(line::equals))
+                .toList();
+        if (!missing.isEmpty()) {
+            changes.write("pg_ident.conf", text + "\n" + String.join("\n", missing) + "\n");
+        }
+    }
+
     private static PostgresSettings withoutRules(PostgresSettings settings) {
-        return new PostgresSettings(settings.parameters(), List.of(), settings.identLines(), settings.slots());
+        return new PostgresSettings(settings.parameters(), List.of(), List.of(), settings.slots());
     }
 
     /** Reads the cluster-wide settings. A damaged copy is reported, but must not prevent a detach in an emergency. */

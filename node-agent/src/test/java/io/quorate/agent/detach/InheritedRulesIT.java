@@ -31,8 +31,8 @@ class InheritedRulesIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String OWN = "host all report 10.0.0.0/8 scram-sha-256\n";
     private static final String SHARED = "host all app all reject";
-    private static final SettingsVersion RESTRICTED =
-            new SettingsVersion(1, new PostgresSettings(Map.of(), List.of(SHARED), List.of()), "olga", 1);
+    private static final SettingsVersion RESTRICTED = new SettingsVersion(
+            1, new PostgresSettings(Map.of(), List.of(SHARED), List.of("admins root postgres")), "olga", 1);
 
     private final TestServers servers = TestServers.create(2);
     private final TestServer a = servers.node(0);
@@ -60,7 +60,8 @@ class InheritedRulesIT {
     @Test
     @Tag("slow")
     void a_clone_and_a_cluster_from_restored_data_get_the_nodes_own_rules() throws Exception {
-        Files.writeString(a.settings().userHba(), OWN);
+        Files.writeString(a.settings().userHba().resolveSibling("staff"), "report");
+        Files.writeString(a.settings().userHba(), OWN.replace("report", "@staff"));
         a.nodeSettings().apply(RESTRICTED, LIMIT);
         List<String> unused = a.upkeep().reconcile(true, LIMIT);
         b.done(b.server().cloneFrom(a.asUpstream(), LIMIT));
@@ -83,6 +84,7 @@ class InheritedRulesIT {
     @Test
     @Tag("slow")
     void a_detached_server_keeps_the_rules() throws Exception {
+        Files.writeString(a.settings().userHba(), "host all all all trust\n");
         a.nodeSettings().apply(RESTRICTED, LIMIT);
         a.done(a.server().stopFast(LIMIT));
         Path home = a.settings().data().resolveSibling("");
@@ -107,6 +109,17 @@ class InheritedRulesIT {
                 "-p " + port + " -k " + home);
         assertThatThrownBy(a::connectAsApplication).hasMessageContaining("pg_hba.conf rejects");
         assertThat(a.dataFile("pg_hba.conf")).content().contains("local all \"postgres\" peer\n");
+        assertThat(a.runManually("psql", "-Xc", "", "host=127.0.0.1 dbname=postgres user=quorate_agent port=" + port)
+                        .output())
+                .contains("pg_hba.conf rejects");
+        assertThat(a.dataFile("pg_ident.conf")).content().contains("admins root postgres");
+        a.runManually("pg_ctl", "stop", "-D", a.settings().data().toString());
+        Files.delete(a.settings().userHba());
+        assertThat(new AdoptedServer(a.server().context(), Optional::empty, () -> false, SlotChoices.NONE)
+                        .settings(PostgresSettings.NONE)
+                        .settings()
+                        .hbaLines())
+                .contains(SHARED);
         assertThat(report).noneMatch(line -> line.contains("access rules no longer apply"));
     }
 }

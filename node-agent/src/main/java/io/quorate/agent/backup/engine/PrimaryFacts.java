@@ -1,6 +1,7 @@
 package io.quorate.agent.backup.engine;
 
 import io.quorate.agent.fencing.StartLock;
+import io.quorate.agent.postgres.config.DataDirectoryRules;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.rejoin.CloneLayout;
 import io.quorate.agent.postgres.rewind.SourceWal;
@@ -21,6 +22,7 @@ import java.util.regex.Pattern;
  * @param archivedUntil the number of the first segment that it has neither removed nor archived
  * @param tablespaces the locations of its tablespaces by OID
  * @param autoConfig its raw postgresql.auto.conf, whose changes since the backup are not in the WAL
+ * @param hba the raw pg_hba.conf in its data directory, for the same reason; empty if there is none
  */
 record PrimaryFacts(
         int majorVersion,
@@ -30,7 +32,8 @@ record PrimaryFacts(
         long oldestSegment,
         long archivedUntil,
         Map<String, String> tablespaces,
-        String autoConfig) {
+        String autoConfig,
+        String hba) {
 
     static PrimaryFacts read(ServerSession primary) throws SQLException {
         TimelineHistory history = SourceWal.historyOf(primary);
@@ -54,7 +57,8 @@ record PrimaryFacts(
                 oldest,
                 Math.max(oldest, archived),
                 CloneLayout.tablespacesOf(primary),
-                StartLock.without(primary.rawFile(ServerFiles.AUTO_CONFIG)));
+                StartLock.without(primary.rawFile(ServerFiles.AUTO_CONFIG)),
+                primary.rawFile(DataDirectoryRules.NAME));
     }
 
     /**

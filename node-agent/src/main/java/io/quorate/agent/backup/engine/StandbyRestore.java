@@ -2,7 +2,9 @@ package io.quorate.agent.backup.engine;
 
 import io.quorate.agent.fencing.StandingFence;
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.config.DataDirectoryRules;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -86,6 +88,9 @@ record StandbyRestore(
                 .write(
                         directory.resolve(ServerFiles.AUTO_CONFIG),
                         primary.autoConfig().getBytes(StandardCharsets.ISO_8859_1));
+        if (!primary.hba().isEmpty()) {
+            context.writer().write(directory.resolve(DataDirectoryRules.NAME), RawText.bytes(primary.hba()));
+        }
         fetchWal(directory, progress, stallLimit);
         LOG.atInfo()
                 .addKeyValue("node", context.settings().node())

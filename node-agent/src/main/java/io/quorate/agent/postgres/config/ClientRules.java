@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,7 +56,13 @@ public final class ClientRules {
     /** Returns the rules with which a copy of the data accepts the same clients without Quorate. */
     String standalone() throws IOException, OperationFailed {
         Parts parts = parts(false);
-        return HbaText.standalone(settings.superuser(), parts.sockets, parts.shared, parts.own);
+        // The files that the rules refer to are not copied with the data.
+        String own = HbaLines.selfContained(parts.own).isPresent()
+                ? parts.own
+                : HbaLines.of(settings.userHba()).stream()
+                        .map(line -> line.text() + "\n")
+                        .collect(Collectors.joining());
+        return HbaText.standalone(settings.superuser(), parts.sockets, parts.shared, own);
     }
 
     private record Parts(Sockets sockets, String shared, String own) {}

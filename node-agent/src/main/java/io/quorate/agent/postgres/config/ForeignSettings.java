@@ -113,6 +113,9 @@ public final class ForeignSettings {
                 List.of(context.settings().userConfig(), context.settings().userHba()));
         ConfigTree.linesOf(context.settings().userConfig())
                 .forEach(line -> inUse.add(line.file().normalize()));
+        if (new DataDirectoryRules(context).isOurs()) {
+            inUse.add(context.files().data().resolve(DataDirectoryRules.NAME));
+        }
         return new UnreadFiles(context.files().data(), DebianServer.defaultRoot())
                 .editedSince(Instant.ofEpochMilli(Long.parseLong(session.text(START_QUERY))), inUse);
     }

@@ -176,16 +176,22 @@ public final class HbaText {
                         || !ConfigText.lines(sharedLines).containsAll(CLOSED));
     }
 
-    /** Returns the rules of {@link #open} for a server without Quorate's roles and user name map. */
+    /** Returns the rules of {@link #open} for a server without the agent and its user name map. */
     static String standalone(String superuser, Sockets sockets, String sharedLines, String userLines) {
         if (sharedLines.isEmpty() && isUneditedDefault(userLines)) {
             return DEFAULT_LINES;
         }
-        return beforeUserLines(superuser, sockets, sharedLines).replace(" peer map=" + MAP + "\n", " peer\n")
+        return standaloneRoles()
+                + beforeUserLines(superuser, sockets, sharedLines).replace(" peer map=" + MAP + "\n", " peer\n")
                 + userLines;
     }
 
-    static boolean areFromSource(String userLines) {
+    /** Returns the rules that keep a user's {@code trust} rule from admitting Quorate's roles, which a copy still has. */
+    public static String standaloneRoles() {
+        return ownRoles().replaceFirst("#.*\n", "").replace(" peer map=" + MAP, " reject");
+    }
+
+    public static boolean areFromSource(String userLines) {
         return userLines.startsWith(AWAITING_SOURCE) || userLines.startsWith(FROM_SOURCE.comment());
     }
 

@@ -15,6 +15,7 @@ import io.quorate.consensus.model.SettingsVersion;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -71,6 +72,7 @@ class RebuildSourcesIT extends RebuildFixture {
         primary.done(primary.server().startFenced(LIMIT));
         Promoted promoted = servers.promote(primary, 4);
         primary.execute("ALTER SYSTEM SET work_mem = '7MB'");
+        Files.writeString(primary.dataFile("pg_hba.conf"), "# after the backup\n", StandardOpenOption.APPEND);
         backedUp.archiveSegment();
 
         record(new Promoted(promoted.timeline(), promoted.parentTimeline(), new Lsn(2)));
@@ -84,6 +86,7 @@ class RebuildSourcesIT extends RebuildFixture {
         node.done(reinit(FROM_BACKUP));
         assertThat(node.dataFile("pg_wal/00000002.history"))
                 .hasSameBinaryContentAs(primary.dataFile("pg_wal/00000002.history"));
+        assertThat(node.dataFile("pg_hba.conf")).content().contains("after the backup");
         assertThat(node.dataFile("postgresql.auto.conf"))
                 .content()
                 .contains("7MB")
