@@ -62,16 +62,16 @@ public enum ProblemCode {
                     "clusterctl standby-cluster forget")),
     SOURCE_CLEARTEXT_PASSWORD(
             ProblemSeverity.ADVICE,
-            "a source host that has not been verified asks for the password in clear text",
+            "a source host that has not been verified can ask for the password in clear text",
             Hint.of(
-                    "use scram-sha-256 for quorate_replication on that host. Otherwise, on a standby cluster, repeat 'clusterctl standby-cluster demote' with sslmode=verify-full or allow_cleartext=true in --source; after a promotion, run 'clusterctl standby-cluster forget'",
+                    "use scram-sha-256 for quorate_replication on the source. On a standby cluster, repeat 'clusterctl standby-cluster demote' with sslmode=require, sslmode=verify-full or allow_cleartext=true in --source; after a promotion, run 'clusterctl standby-cluster forget'",
                     "clusterctl standby-cluster demote",
                     "clusterctl standby-cluster forget")),
     SOURCE_RULES_MISSING(
             ProblemSeverity.NODE,
             "the node rejects clients, because it lacks the source's pg_hba.conf rules",
             Hint.of(
-                    "remove the cause, or add the rules with 'clusterctl settings edit' or to the node's pg_hba.user.conf",
+                    "remove the cause, or write the node's pg_hba.user.conf, or use 'clusterctl settings edit' to add rules that end with 'host all all all reject' and 'host replication all all reject'",
                     "clusterctl settings edit")),
     ACCESS_WIDER_THAN_SOURCE(
             ProblemSeverity.ADVICE,

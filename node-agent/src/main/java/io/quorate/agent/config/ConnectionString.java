@@ -31,7 +31,7 @@ public final class ConnectionString {
     private static final int MAX_HOSTS = 16;
 
     /** The only keyword that libpq does not have. */
-    public static final String CLEAR_TEXT = "allow_cleartext";
+    private static final String CLEAR_TEXT = "allow_cleartext";
 
     private static final Set<String> KEYWORDS = new TreeSet<>(Set.of(
             "host",

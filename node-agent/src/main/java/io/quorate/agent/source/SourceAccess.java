@@ -62,13 +62,18 @@ final class SourceAccess {
         if (state.isFollowing()) {
             readSource(state);
         } else {
-            sourceRules = Optional.empty();
-            sourceParameters = Map.of();
             obstacle = Optional.of("the cluster has been promoted");
+        }
+        boolean hasSource = state.standby()
+                .filter(standby -> !standby.source().hosts().isEmpty())
+                .isPresent();
+        if (!hasSource) {
+            sourceRules = Optional.empty();
             report(List.of(), List.of());
         }
         PostgresSettings settings = state.postgresSettings().settings();
-        boolean isClosed = settings.hbaLines().isEmpty() && context.userFiles().awaitsSourceRules();
+        boolean areComplete = settings.hbaLines().containsAll(HbaText.REJECT_ALL_RULES);
+        boolean isClosed = !areComplete && context.userFiles().awaitsSourceRules();
         context.problems()
                 .report(
                         "rules of the source",
@@ -80,7 +85,7 @@ final class SourceAccess {
                                                 + reason)
                                 .stream()
                                 .toList());
-        if (!context.live().isAdmissionOpen() || !(state.isFollowing() || isReloadDue)) {
+        if (!context.live().isAdmissionOpen() || !hasSource) {
             return;
         }
         try (ServerSession own = context.sessions().open(Deadline.in(SourceCheck.TIMEOUT))) {
@@ -90,11 +95,22 @@ final class SourceAccess {
                 own.execute("SELECT pg_reload_conf()");
                 isReloadDue = false;
             }
-            compare(
-                    own,
-                    settings.parameters()
-                            .getOrDefault(HbaText.WIDER_ACCESS_SETTING, "")
-                            .matches("(?i)on|true|yes|1"));
+            boolean isWiderAllowed = settings.parameters()
+                    .getOrDefault(HbaText.WIDER_ACCESS_SETTING, "")
+                    .matches("(?i)on|true|yes|1");
+            Optional<ServerRules> rules =
+                    ServerRules.read(own, context.settings().superuser());
+            if (state.isFollowing()) {
+                compare(
+                        own,
+                        rules.orElse(ServerRules.of(List.of())),
+                        isWiderAllowed,
+                        areComplete || HbaText.areFromSource(context.userFiles().hbaLines()));
+            } else {
+                reportDefaultRule(!isWiderAllowed
+                        && rules.filter(known -> known.rules().containsAll(DEFAULT_RULE.rules()))
+                                .isPresent());
+            }
         } catch (SQLException | OperationFailed e) {
             // Other checks report a server that is down or has invalid rules. The last findings stay.
             LOG.atDebug().setCause(e).log("could not compare this server with the source");
@@ -132,9 +148,22 @@ final class SourceAccess {
         }
     }
 
-    private void compare(ServerSession server, boolean isWiderAllowed) throws SQLException, OperationFailed {
-        ServerRules own =
-                ServerRules.read(server, context.settings().superuser()).orElse(ServerRules.of(List.of()));
+    /** Keeps a problem after the promotion while the default rule applies. All other rules may now change freely. */
+    private void reportDefaultRule(boolean applies) {
+        List<String> text = applies
+                ? List.of("this node admits every role from every address, which the former source may not have done")
+                : List.of();
+        boolean wasWider = !context.problems().reported(TOPIC).isEmpty();
+        report(wasWider ? text : List.of(), !wasWider && sourceRules.isEmpty() ? text : List.of());
+    }
+
+    /**
+     * Reports the differences.
+     *
+     * @param areCopied true if the agent or the operator has given this node complete rules in place of those of its clone
+     */
+    private void compare(ServerSession server, ServerRules own, boolean isWiderAllowed, boolean areCopied)
+            throws SQLException {
         List<String> problems = new ArrayList<>();
         List<String> notes = new ArrayList<>();
         List<String> wider = isWiderAllowed ? notes : problems;
@@ -144,7 +173,7 @@ final class SourceAccess {
         });
         if (obstacle.isPresent()) {
             boolean isOpen = sourceRules.isEmpty() && own.rules().containsAll(DEFAULT_RULE.rules());
-            (isOpen && isObstacleLasting ? wider : notes)
+            (!areCopied && isObstacleLasting ? wider : notes)
                     .add((isOpen ? "this node admits every role from every address, and " : "")
                             + "could not read the source's pg_hba.conf rules: " + obstacle.get());
         }

@@ -9,6 +9,7 @@ import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.consensus.model.Source;
+import io.quorate.consensus.model.SourceLogin.ClearText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -56,17 +57,27 @@ public final class SourcePreflight {
         return refusals;
     }
 
-    /** Returns true if every host accepts a login with TLS and channel binding. */
+    /** Returns true if the hosts that accept a login also do so with TLS and channel binding. */
     public static boolean supportsTls(Source source, String password) throws InterruptedException {
-        try (SourceProbe probe = new SourceProbe(source.requiringTls(), password)) {
-            return probe.ask(List.of(), false).stream().allMatch(Known.class::isInstance);
+        long withTls = logins(source.requiringTls(), password);
+        return withTls > 0 && (withTls == source.hosts().size() || withTls >= logins(source, password));
+    }
+
+    private static long logins(Source source, String password) throws InterruptedException {
+        try (SourceProbe probe = new SourceProbe(source, password)) {
+            return probe.ask(List.of(), false).stream()
+                    .filter(Known.class::isInstance)
+                    .count();
         }
     }
 
     /** Returns what the operator must know about the protection that these options give. */
     public static List<String> warnings(Source source) {
         List<String> warnings = new ArrayList<>();
-        if (!source.requiresTls()) {
+        if (!source.requiresTls() && source.login().clearText() == ClearText.UNSPECIFIED) {
+            warnings.add(
+                    "any server at a source's address can ask for the password in clear text: use sslmode=require in --source, or allow_cleartext=false once all agents are upgraded");
+        } else if (!source.requiresTls()) {
             warnings.add(
                     "connections to the source do not require TLS. Before PostgreSQL "
                             + UpstreamConfig.FIRST_WITH_REQUIRE_AUTH

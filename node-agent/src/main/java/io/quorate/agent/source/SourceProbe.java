@@ -10,6 +10,7 @@ import io.quorate.agent.postgres.lifecycle.UpstreamProbe;
 import io.quorate.agent.postgres.session.ClearTextRefusal;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.ServerSessions;
+import io.quorate.agent.postgres.session.SourceTls;
 import io.quorate.agent.postgres.session.StandbyPosition;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.consensus.model.Epoch;
@@ -138,6 +139,9 @@ final class SourceProbe implements AutoCloseable {
             identities.remove(host);
             if (wasConnected && !ServerSession.isTimeout(e)) {
                 return askHost(host, needsStandbys);
+            }
+            if (SourceTls.INVALID_FILES.equals(e.getSQLState())) {
+                return new SourceHost.Unknown(host, "was not checked (" + e.getMessage() + ")", true);
             }
             boolean isSilent = (e.getSQLState() == null || e.getSQLState().matches("0800[136]"))
                     && !(e.getCause() instanceof SSLHandshakeException);

@@ -8,6 +8,7 @@ import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.OwnedSettings;
 import io.quorate.agent.postgres.config.SettingsRules;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.session.ServerSessions;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.common.HbaRule;
 import io.quorate.common.LikelySecrets;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Converts the configuration of a source into a command, because a clone lacks the files outside the data directory. */
@@ -37,12 +39,23 @@ record SourceSettings(ServerSession primary, Consumer<String> warnings) {
         // The option --add-hba would move a hidden rule before the rejection that hides it.
         List<String> hba = new ArrayList<>(HbaRule.reachable(rules("hba_file", "--add-hba or pg_hba.user.conf")));
         if (!hba.isEmpty()) {
-            // Quorate has its own rules for this role.
+            if (!primary.text("SHOW ssl").equals("on")) {
+                // The rules must keep their effect on the nodes, which have TLS.
+                hba.removeIf(rule -> rule.startsWith("hostssl "));
+                hba.replaceAll(rule -> rule.replaceFirst("^hostnossl ", "host "));
+            }
+            // Quorate has its own rules for these roles.
+            hba.removeIf(rule -> rule.matches("\\S+ \\S+ \"?" + ServerSessions.AGENT_ROLE + "\"? .*"));
             hba.removeIf(rule -> rule.matches("\\S+ \\S+ " + UpstreamConfig.REPLICATION_ROLE + " .*"));
             hba.replaceAll(rule ->
                     rule.replaceAll("(?<=[ ,])%1$s,|,%1$s(?= )".formatted(UpstreamConfig.REPLICATION_ROLE), ""));
             hba.removeIf(this::isRefusedTrust);
             hba.addAll(HbaText.REJECT_ALL_RULES);
+        }
+        if (acceptsAfterFinalReject(hba)) {
+            warnings.accept(
+                    "the settings command omits the pg_hba.conf rules, because --add-hba would change their order: copy them with 'clusterctl settings edit'");
+            hba.clear();
         }
         try {
             PostgresSettings settings = new PostgresSettings(
@@ -59,6 +72,15 @@ record SourceSettings(ServerSession primary, Consumer<String> warnings) {
             return List.of(
                     "# Copy it to postgresql.user.conf and pg_hba.user.conf on each node instead: " + e.getMessage());
         }
+    }
+
+    private static boolean acceptsAfterFinalReject(List<String> lines) {
+        List<HbaRule> rules = ServerRules.of(lines).rules();
+        return IntStream.range(0, rules.size())
+                .anyMatch(i -> rules.get(i).isFinalReject()
+                        && rules.stream()
+                                .skip(i)
+                                .anyMatch(later -> !later.rejects() && later.mayOverlap(rules.get(i))));
     }
 
     /** Returns false for a parameter that Quorate manages, or that belongs to one host or WAL archive. */

@@ -8,8 +8,10 @@ import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.os.PeriodicTask;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.common.EventCode;
 import io.quorate.common.ProblemCode;
 import io.quorate.consensus.command.SourceCommand;
@@ -25,6 +27,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -109,16 +112,7 @@ final class SourceWatch implements AutoCloseable {
             SourceSurvey survey =
                     new SourceSurvey(view, hosts.ask(state.members().values(), isSearching));
             context.problems()
-                    .report(
-                            "source login",
-                            ProblemCode.SOURCE_CLEARTEXT_PASSWORD,
-                            hosts.askingForClearText().stream()
-                                    .map(host -> "the source host " + host
-                                            + " asks for the replication password in clear text, but has not been verified"
-                                            + (watched(state).login().refusesClearText()
-                                                    ? ", so the agent does not log in there"
-                                                    : ""))
-                                    .toList());
+                    .report("source login", ProblemCode.SOURCE_CLEARTEXT_PASSWORD, clearTextProblems(state, hosts));
             boolean areStandbysKnown = isSearching;
             isSearching = state.isDemoting()
                     || (state.isFollowing() && survey.problem().isPresent());
@@ -143,8 +137,28 @@ final class SourceWatch implements AutoCloseable {
         }
     }
 
+    private List<String> clearTextProblems(ClusterState state, SourceProbe hosts) {
+        Source source = watched(state);
+        List<String> problems = new ArrayList<>();
+        hosts.askingForClearText()
+                .forEach(host -> problems.add("the source host " + host
+                        + " asks for the replication password in clear text, but has not been verified"
+                        + (!state.isFollowing() && source.login().refusesClearText()
+                                ? "; it is running, and may be a second primary"
+                                : "")));
+        if (state.isFollowing() && !source.requiresTls() && source.login().refusesClearText()) {
+            DataDirectoryProbe.majorVersion(context.files().data())
+                    .filter(version -> version < UpstreamConfig.FIRST_WITH_REQUIRE_AUTH)
+                    .ifPresent(
+                            version -> problems.add(
+                                    "without sslmode=require, the WAL receiver of PostgreSQL " + version
+                                            + " sends the replication password in clear text to any server at the source's address that asks for it"));
+        }
+        return problems;
+    }
+
     /** Returns the source. After a promotion, its addresses may pass to other owners, who must not get the password. */
-    private static Source watched(ClusterState state) {
+    static Source watched(ClusterState state) {
         Source source = state.standby().map(StandbyCluster::source).orElse(Source.NONE);
         return state.isFollowing() || state.isDemoting() || source.login().clearText() != ClearText.UNSPECIFIED
                 ? source

@@ -91,8 +91,7 @@ public final class StandbyClusterService extends StandbyClusterServiceGrpc.Stand
             Optional<NodeId> wanted = Optional.of(request.getTo())
                     .filter(name -> !name.isEmpty())
                     .map(name -> RequestChecks.requiredNode(name, state));
-            SourceSurvey survey = survey(
-                    server, state, state.standby().map(StandbyCluster::source).orElse(Source.NONE));
+            SourceSurvey survey = survey(server, state, SourceWatch.watched(state));
             Optional<WalPosition> checkpoint = Optional.empty();
             if (state.isFollowing() && survey.primary().isEmpty()) {
                 watch.orElseThrow().pollSoon();
@@ -113,8 +112,14 @@ public final class StandbyClusterService extends StandbyClusterServiceGrpc.Stand
     @Override
     public void demote(DemoteClusterRequest request, StreamObserver<StandbyClusterReply> reply) {
         serve(reply, "demoted the cluster", request.getRequestedBy(), request.getDryRun(), (server, state) -> {
-            Source source = sourceOf(request, state, server.secrets().replicationPassword());
-            return new DemotionCheck(survey(server, state, source), source, request.getAcceptSlotLoss())
+            Source asked = sourceOf(request, state, server.secrets().replicationPassword());
+            // A site switchover must remain possible during a rolling upgrade. The findings name what is not recorded.
+            Source source =
+                    state.formatVersion() < SourceLogin.FORMAT && asked.login().equals(SourceLogin.DEFAULT)
+                            ? asked.with(SourceLogin.UNSPECIFIED)
+                            : asked;
+            commands.requireFormat(SourceCommand.formatOf(source));
+            return new DemotionCheck(survey(server, state, asked), source, request.getAcceptSlotLoss())
                     .run()
                     .withFindings(describe(source))
                     .limitedTo(request.getConfirmedPlan());
@@ -156,13 +161,7 @@ public final class StandbyClusterService extends StandbyClusterServiceGrpc.Stand
             }
             Source previous = state.standby().map(StandbyCluster::source).orElse(Source.NONE);
             Source source = given.toSource(request.getStanza(), request.getRepository(), previous);
-            if (state.formatVersion() < SourceLogin.FORMAT
-                    && source.login().equals(SourceLogin.DEFAULT)
-                    && given.value(ConnectionString.CLEAR_TEXT).isEmpty()) {
-                // A site switchover must remain possible during a rolling upgrade.
-                source = source.with(SourceLogin.UNSPECIFIED);
-            }
-            commands.requireFormat(SourceCommand.formatOf(source));
+
             boolean isUndecided = given.leavesTlsOpen()
                     && !source.requiresTls()
                     && !previous.hosts().containsAll(source.hosts());

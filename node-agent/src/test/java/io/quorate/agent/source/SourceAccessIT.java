@@ -123,6 +123,11 @@ class SourceAccessIT {
         assertThat(problems(state)).contains("access_wider_than_source", "'host all all all scram-sha-256'");
         assertThat(admitted(node)).contains("postgres disable");
 
+        ClusterState promoted = state.change()
+                .standby(Optional.of(new StandbyCluster(StandbyCluster.Phase.PROMOTED, source(""), Epoch.NONE)))
+                .build();
+        assertThat(problems(promoted)).contains("access_wider_than_source", "former source");
+
         Files.delete(node.settings().userHba());
         assertThat(problems(state)).doesNotContain("source");
         servers.await(
@@ -142,7 +147,7 @@ class SourceAccessIT {
         assertThat(check(verified)).contains("is ready");
 
         assertThat(probe(verified.replace("server", "other"))).contains("is running", "SSL error");
-        assertThat(probe(verified.replace("server", "absent"))).contains("absent.crt");
+        assertThat(probe(verified.replace("server", "absent"))).contains("was not checked", "absent.crt");
         assertThat(probe(verified + " host=127.0.0.1")).contains("could not be verified");
         assertThat(probe(verified + " host=127.0.0.1 sslmode=verify-ca")).contains("is a primary");
         assertThat(probe("sslmode=require" + client)).contains("is a primary");
@@ -185,6 +190,22 @@ class SourceAccessIT {
                 () -> node.log()
                         .contains(hasRequireAuth ? "requested a cleartext password" : "channel binding required"),
                 () -> "the WAL receiver withholds the password");
+    }
+
+    @Test
+    void the_settings_commands_admit_no_further_clients_and_a_silent_host_does_not_prevent_tls() throws Exception {
+        rules(NODES + "md5\nhost all all 0.0.0.0/0 reject\nhost all anna all md5");
+        assertThat(check("")).contains("would change their order").doesNotContain("anna");
+        assertThat(SourcePreflight.supportsTls(
+                        source("host=localhost,localhost port="
+                                + plain.settings().port() + ","
+                                + node.settings().port()),
+                        PASSWORD))
+                .isTrue();
+
+        rules(NODES + "md5\nhostssl all anna all trust\nhostnossl all bob all reject\nhost all all all md5");
+        shell("pg_ctl restart -D data -l log -o \"-h 127.0.0.1 -k $PWD --hba_file=$PWD/hba\"");
+        assertThat(check("")).contains("'host all bob all reject'").doesNotContain("anna");
     }
 
     private ClusterState follow(Source source) {

@@ -58,9 +58,19 @@ public record PromotionCheck(
         }
         if (state.isDemoting()) {
             return RoleChange.accepted(
-                    new SourceCommand.Forget(state.lastEpoch()),
-                    "the demotion is cancelled, because the primary has not stopped yet",
-                    survey.descriptions());
+                            new SourceCommand.Forget(state.lastEpoch()),
+                            "the demotion is cancelled, because the primary has not stopped yet",
+                            survey.descriptions())
+                    .withFindings(state
+                            .standby()
+                            .map(StandbyCluster::source)
+                            .filter(source -> source.requiresTls()
+                                    || !source.login().certificate().isEmpty())
+                            .map(
+                                    source -> "warning: sslmode=" + source.sslMode()
+                                            + " and any certificate files for the source are discarded: give them to the next demotion again")
+                            .stream()
+                            .toList());
         }
         if (state.isLeasePaused()) {
             return result(Verdict.REFUSED, "the cluster is paused or stopped: run 'clusterctl resume' first");

@@ -37,7 +37,7 @@ public sealed interface SourceHost {
     /**
      * A host whose role is unknown.
      *
-     * @param isInTransition true if PostgreSQL is starting or shutting down there
+     * @param isInTransition true if PostgreSQL is starting or shutting down there, or the connection could not be tried
      */
     record Unknown(String address, String reason, boolean isInTransition) implements SourceHost {
         @Override

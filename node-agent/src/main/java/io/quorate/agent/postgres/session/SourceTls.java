@@ -28,6 +28,9 @@ import org.postgresql.ssl.WrappedFactory;
  * the key formats that libpq accepts. The driver loads this class by name for each connection, so renewed files take effect.
  */
 public final class SourceTls extends WrappedFactory {
+    /** The SQLSTATE of a connection that was not tried, which is config_file_error. */
+    public static final String INVALID_FILES = "F0000";
+
     private static final String ROOT = "quorateRootCertificate";
     private static final String CERTIFICATE = "quorateCertificate";
     private static final String KEY = "quorateKey";
@@ -62,7 +65,7 @@ public final class SourceTls extends WrappedFactory {
             // The driver would only report that it cannot instantiate this class.
             SourceTls unused = new SourceTls(properties);
         } catch (IOException | GeneralSecurityException | IdentityException e) {
-            throw new SQLException("invalid certificate files for the source: " + e.getMessage(), e);
+            throw new SQLException("invalid certificate files for the source: " + e.getMessage(), INVALID_FILES, e);
         }
     }
 
