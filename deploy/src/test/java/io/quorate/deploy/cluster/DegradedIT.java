@@ -54,8 +54,10 @@ class DegradedIT {
     @ValueSource(booleans = {false, true})
     void the_work_leaves_a_slow_disk(boolean hasWitness) throws Exception {
         run(hasWitness, trial -> {
+            // A switchover flushes every changed file, and the creation of the cluster has changed many.
+            trial.cluster().sql(trial.primary(), "CHECKPOINT");
             // The checkpoint of a switchover would usually be paced after this much WAL.
-            trial.cluster().shell(trial.primary(), "pgbench -qi -I tg -s 2 app");
+            trial.cluster().sql(trial.primary(), "SELECT pg_logical_emit_message(true, '', repeat('x', 18000000))");
             pause(SAMPLE);
             int usual = trial.commits();
             trial.cluster().network.delayFlushes(trial.primary(), Duration.ofSeconds(1));
