@@ -67,17 +67,18 @@ class RejoinFaultsIT {
             String standby = cluster.dataNamesExcept(former).get(0);
             // The lease must outlast the time for which the agent is suspended.
             cluster.succeed("clusterctl", "policy", "set", "lease.duration=30s", "--yes");
-            String hasHalf = "SELECT flush_lsn - replay_lsn > 8192 FROM pg_stat_replication";
-            try (ServerProbe probe = cluster.probe(former)) {
+            String hasHalf = "SELECT pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() > 8192";
+            try (ServerProbe probe = cluster.probe(former);
+                    ServerProbe onStandby = cluster.probe(standby)) {
                 stopProcesses(cluster, former, "walwriter");
                 long agent = IdleCost.of(cluster, former).agent();
                 NodeProcesses.signal("STOP", agent);
                 probe.value("SELECT pg_logical_emit_message(false, 'test', repeat('x', 30000000))");
-                cluster.awaitThat("the standby has confirmed a part", STEP, () -> "t".equals(probe.value(hasHalf)));
+                cluster.awaitThat("the standby has confirmed a part", STEP, () -> "t".equals(onStandby.value(hasHalf)));
                 stopProcesses(cluster, former, "walsender");
                 NodeProcesses.signal("CONT", agent);
                 // The agent observes this state, and renews its lease.
-                await().during(Duration.ofSeconds(2)).until(() -> "t".equals(probe.value(hasHalf)));
+                await().during(Duration.ofSeconds(2)).until(() -> "t".equals(onStandby.value(hasHalf)));
             }
             cluster.crash(former, "host");
 
