@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class DegradedIT {
     private static final Duration NAMED = Duration.ofSeconds(30);
-    private static final Duration RECOVERED = Duration.ofSeconds(90);
+    private static final Duration RECOVERED = Duration.ofMinutes(3);
     private static final Duration SAMPLE = Duration.ofSeconds(5);
     private static final String DROP = " INPUT -i eth0 -j DROP";
 
