@@ -82,7 +82,7 @@ public final class CheckRunner {
             case LEASE -> ClusterChecks.lease(status);
             case BACKUP -> ClusterChecks.backup(status);
             case ACCESS -> ClusterChecks.access(status, nowMs);
-            case POOLS -> ClusterChecks.pools(status);
+            case POOLS -> ClusterChecks.pools(status, nowMs);
             case ROLE -> StateChecks.role(status, member);
             case LAG -> StateChecks.lag(status, member, limits.of(check));
             case GUARD -> fromAgentReport(member, reply -> AgentChecks.guard(status, reply));

@@ -66,7 +66,7 @@ final class ClusterChecks {
         return isConfirmed(status) ? AccessCheck.judge(status.getAccess(), nowMs) : UNCONFIRMED;
     }
 
-    static Judgement pools(ClusterStatus status) {
+    static Judgement pools(ClusterStatus status, long nowMs) {
         if (!isConfirmed(status)) {
             return UNCONFIRMED;
         }
@@ -76,13 +76,15 @@ final class ClusterChecks {
         int count = status.getPools().getEntriesCount() + status.getPools().getOmitted();
         return status.getProblemsList().stream()
                 .filter(problem -> ProblemCode.of(problem.getCode()) == ProblemCode.POOL_CANNOT_REACH_PRIMARY)
-                .map(problem -> Judgement.critical(problem.getWhat()))
+                .map(problem -> Judgement.critical(
+                        PoolAccessCheck.judge(status, problem.getWhat(), nowMs).text()))
                 .findFirst()
                 .orElseGet(() -> PoolAccessCheck.judge(
                         status,
                         count == 0
                                 ? "no pool controller is connected"
-                                : "no pool controller reports a fault (" + count + " connected)"));
+                                : "no pool controller reports a fault (" + count + " connected)",
+                        nowMs));
     }
 
     static Judgement sync(ClusterStatus status) {

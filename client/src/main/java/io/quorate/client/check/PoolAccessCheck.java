@@ -2,10 +2,13 @@ package io.quorate.client.check;
 
 import io.quorate.client.check.Finding.Judgement;
 import io.quorate.client.invocation.FormatWait;
+import io.quorate.proto.v1.AccessStatus;
+import io.quorate.proto.v1.ClientCertificate;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.PoolEntry;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Warns about pool controllers that use an operator certificate, once the cluster accepts a pool certificate instead. */
 final class PoolAccessCheck {
@@ -18,8 +21,35 @@ final class PoolAccessCheck {
 
     private PoolAccessCheck() {}
 
-    /** Returns the warning, or else the summary followed by the operators that need no action now. */
-    static Judgement judge(ClusterStatus status, String summary) {
+    /** Appends the operators to the summary, and warns if any of them can be replaced or revoked now. */
+    static Judgement judge(ClusterStatus status, String summary, long nowMs) {
+        Judgement connected = judgeConnected(status, summary);
+        List<String> revocations = replaced(status.getAccess(), nowMs)
+                .map(each -> "'clusterctl access revoke " + each.getName() + " --serial " + each.getSerial() + "'")
+                .toList();
+        return revocations.isEmpty() || connected.verdict() != Verdict.OK
+                ? connected
+                : Judgement.warning(summary
+                        + "; operator certificates that 'pgbouncer setup' has replaced are still valid: when no host uses them, run "
+                        + String.join(", ", revocations));
+    }
+
+    /** Returns the valid operator certificates from which a pool certificate has inherited its name and time of issue. */
+    private static Stream<ClientCertificate> replaced(AccessStatus access, long nowMs) {
+        List<ClientCertificate> valid = access.getCertificatesList().stream()
+                .filter(entry -> !entry.hasRevocation())
+                .map(AccessStatus.Entry::getCertificate)
+                .filter(each -> each.getExpiresAtMs() >= nowMs)
+                .toList();
+        return valid.stream()
+                .filter(each -> !each.getPool())
+                .filter(each -> valid.stream()
+                        .anyMatch(pool -> pool.getPool()
+                                && pool.getName().equals(each.getName())
+                                && pool.getIssuedAtMs() == each.getIssuedAtMs()));
+    }
+
+    private static Judgement judgeConnected(ClusterStatus status, String summary) {
         List<PoolEntry> operators = status.getPools().getEntriesList().stream()
                 .filter(pool -> pool.getRole().equals("operator"))
                 .toList();
@@ -33,19 +63,21 @@ final class PoolAccessCheck {
                 .filter(pool -> hasUserNamedOperator || !pool.getCertificate().equals(LOCAL_OPERATOR))
                 .toList();
         if (replaceable.isEmpty()) {
-            return Judgement.ok(summary + "; a node's own certificate is used by " + names(operators));
+            return Judgement.ok(summary + "; a node's own certificate is used by " + names(operators)
+                    + ": if such a host is not a node, install a pool certificate and rotate the CA");
         }
         String fact = "an operator certificate gives full control of the cluster to " + names(replaceable);
         if (status.getFormatVersion() < FormatWait.POOL_ROLE_FORMAT) {
             return Judgement.ok(summary + "; until all agents are upgraded, " + fact);
         }
-        return Judgement.warning(fact
+        return Judgement.warning(summary + "; " + fact
                 + replaceable.stream()
                         .map(PoolEntry::getCertificate)
                         .distinct()
                         .limit(MAX_REMEDIES)
                         .map(PoolAccessCheck::remedy)
-                        .collect(Collectors.joining()));
+                        .collect(Collectors.joining())
+                + ". For further certificates and other setups, see \"Replace an operator certificate\" in the manual");
     }
 
     private static String names(List<PoolEntry> pools) {

@@ -59,7 +59,7 @@ final class AuthQuery {
                 if (!row.next()) {
                     throw new IOException(
                             "role \"" + lookup.user + "\" may not look up role \"" + role
-                                    + "\": expected a direct member of \"" + group
+                                    + "\": expected a direct member of the NOLOGIN role \"" + group
                                     + "\" with a SCRAM password, and without SUPERUSER, CREATEROLE, CREATEDB, REPLICATION, BYPASSRLS or a predefined role, also through other roles");
                 }
             }

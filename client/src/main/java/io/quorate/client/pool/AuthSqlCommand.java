@@ -57,7 +57,7 @@ final class AuthSqlCommand implements Callable<Integer> {
                 AND r.rolpassword LIKE 'SCRAM-SHA-256$%'
                 AND (r.rolvaliduntil IS NULL OR r.rolvaliduntil > now())
                 AND EXISTS (SELECT FROM pg_auth_members m JOIN pg_authid g ON g.oid = m.roleid
-                            WHERE m.member = r.oid AND g.rolname || '_auth' = session_user)
+                            WHERE m.member = r.oid AND g.rolname || '_auth' = session_user AND NOT g.rolcanlogin)
                 AND NOT EXISTS (SELECT FROM pg_authid p
                                 WHERE (p.rolsuper OR p.rolcreaterole OR p.rolcreatedb OR p.rolreplication OR p.rolbypassrls
                                        OR (p.rolname ~ '^pg_' AND p.rolname <> 'pg_database_owner'))

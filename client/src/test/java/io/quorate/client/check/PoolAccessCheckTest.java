@@ -2,6 +2,8 @@ package io.quorate.client.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.proto.v1.AccessStatus;
+import io.quorate.proto.v1.ClientCertificate;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.PoolEntry;
 import io.quorate.proto.v1.PoolList;
@@ -29,6 +31,26 @@ class PoolAccessCheckTest {
         assertThat(check(13, pool("", ""))).contains("OK");
     }
 
+    @Test
+    void a_replaced_operator_certificate_is_reported_until_it_is_revoked_or_expires() {
+        ClientCertificate.Builder certificate =
+                ClientCertificate.newBuilder().setName("web").setIssuedAtMs(1);
+        ClusterStatus.Builder status = ClusterStatus.newBuilder();
+        AccessStatus.Entry.Builder operator = status.getAccessBuilder()
+                .addCertificatesBuilder()
+                .setCertificate(certificate.setSerial("0A").setExpiresAtMs(5));
+        status.getAccessBuilder()
+                .addCertificatesBuilder()
+                .setCertificate(certificate.setSerial("0B").setExpiresAtMs(9).setPool(true));
+
+        assertThat(PoolAccessCheck.judge(status.build(), "", 2).toString())
+                .contains("WARNING", "revoke web --serial 0A")
+                .doesNotContain("0B");
+        assertThat(PoolAccessCheck.judge(status.build(), "", 6).toString()).contains("OK");
+        operator.getRevocationBuilder().setName("web");
+        assertThat(PoolAccessCheck.judge(status.build(), "", 2).toString()).contains("OK");
+    }
+
     private static PoolEntry pool(String certificate, String role) {
         return PoolEntry.newBuilder()
                 .setName("postgres@" + certificate)
@@ -38,11 +60,13 @@ class PoolAccessCheckTest {
     }
 
     private static String check(int format, PoolEntry... pools) {
-        return ClusterChecks.pools(ClusterStatus.newBuilder()
-                        .setSource(StatusSource.STATUS_SOURCE_QUORUM)
-                        .setFormatVersion(format)
-                        .setPools(PoolList.newBuilder().addAllEntries(List.of(pools)))
-                        .build())
+        return ClusterChecks.pools(
+                        ClusterStatus.newBuilder()
+                                .setSource(StatusSource.STATUS_SOURCE_QUORUM)
+                                .setFormatVersion(format)
+                                .setPools(PoolList.newBuilder().addAllEntries(List.of(pools)))
+                                .build(),
+                        0)
                 .toString();
     }
 }

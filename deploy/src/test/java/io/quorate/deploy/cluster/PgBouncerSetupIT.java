@@ -58,6 +58,8 @@ class PgBouncerSetupIT {
             Files.writeString(pool.home.resolve("databases.ini.agents"), "127.0.0.1:1\n127.0.0.1:1\n");
             assertThat(pool.setUp(operator, "app", pool.password).output())
                     .contains("exit code 1", "for a second pool");
+            assertThat(cluster.run("clusterctl", "check", "pools").stdout()).contains("revoke pool1 --serial");
+            cluster.succeed("clusterctl", "access", "revoke", "pool1", "--yes");
         }
     }
 
@@ -119,7 +121,7 @@ class PgBouncerSetupIT {
             pool.setUp(certificate, "author", "first").checkedOutput();
             pool.setUp(certificate, "author", "first", "--auth-user=blog_auth").checkedOutput();
             assertThat(pool.setUp(certificate, "app", pool.password).output())
-                    .contains("exit code 1", "expected a direct member of \"blog\"");
+                    .contains("exit code 1", "expected a direct member of the NOLOGIN role \"blog\"");
             assertThat(pool.home.resolve("userlist.txt"))
                     .content()
                     .hasLineCount(1)

@@ -21,6 +21,7 @@ import io.quorate.consensus.command.RevokeAccess;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.Proposals;
 import io.quorate.consensus.model.AccessState;
+import io.quorate.consensus.model.AuthorityRotation.Step;
 import io.quorate.consensus.model.ClientCertificate;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Member;
@@ -59,6 +60,7 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
     private final ClusterLog log;
     private final OperatorCommands commands;
     private final NamedPool fileThread = new NamedPool("ca-files", 1);
+    private final RecentRenewals renewals = new RecentRenewals();
     private final LocalParticipant local;
     private final RotationCalls rotations;
     private final RotationRunner runner;
@@ -179,16 +181,22 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
                 return CompletableFuture.completedFuture(RenewCertificateReply.getDefaultInstance());
             }
             Caller caller = CallerGate.caller().orElseThrow();
-            return commands.requireConfirmed()
-                    .thenApplyAsync(
-                            confirmed -> {
-                                String file = issue(caller, current, lifetime);
-                                commands.recordRequest("renewed client certificate " + current.serial(), caller.name());
-                                return RenewCertificateReply.newBuilder()
-                                        .setFile(file)
-                                        .build();
-                            },
-                            fileThread.executor());
+            return renewals.successor(
+                            current,
+                            lifetime,
+                            log.applied().state().access().revocations(),
+                            () -> commands.requireConfirmed()
+                                    .thenApplyAsync(
+                                            confirmed -> {
+                                                String file = issue(caller, current, lifetime);
+                                                commands.recordRequest(
+                                                        "renewed client certificate " + current.serial(),
+                                                        caller.name());
+                                                return file;
+                                            },
+                                            fileThread.executor()))
+                    .thenApply(file ->
+                            RenewCertificateReply.newBuilder().setFile(file).build());
         });
     }
 
@@ -220,20 +228,28 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
     }
 
     /**
-     * Issues the successor. It keeps the time of issue, so a concurrent revocation of the name covers it too. The call is
-     * refused during a rotation, because a leaked certificate must not be exchanged for one of the new authority. */
+     * Issues the successor. It keeps the time of issue, so a concurrent revocation of the name covers it too. During a
+     * rotation, a certificate of the previous authority is refused, because a leaked one must not be exchanged for one of the new authority. */
     private String issue(Caller caller, ClientCertificate current, Duration lifetime) {
         ClusterState state = log.applied().state();
         if (state.access().revocationOf(current).isPresent()) {
             throw Refusals.refused("the client certificate of " + caller.name() + " was revoked");
         }
-        if (state.access().rotation().isPresent() || !credentials.trusted().contains(current.authority())) {
+        boolean isOfNewAuthority = state.access()
+                .rotation()
+                .filter(rotation ->
+                        rotation.authority().equals(current.authority()) && rotation.step() != Step.CANCELLING)
+                .isPresent();
+        if ((state.access().rotation().isPresent() && !isOfNewAuthority)
+                || !credentials.trusted().contains(current.authority())) {
             throw Refusals.refused("the certificate authority is being replaced: run '" + caller.accessCommand()
                     + (caller.role() == Caller.Role.POOL ? "" : " --renewable") + "' on a node");
         }
         try {
             return ClientCertificateFile.of(
-                    CertificateAuthority.read(credentials.files().secrets()),
+                    isOfNewAuthority
+                            ? credentials.files().readForClients()
+                            : CertificateAuthority.read(credentials.files().secrets()),
                     caller,
                     Instant.ofEpochMilli(current.issuedAtMs()),
                     Instant.now().plus(lifetime),

@@ -59,11 +59,6 @@ final class PoolFollower {
         return entry;
     }
 
-    boolean sharesPoolCertificate(PoolFollower other) {
-        return caller.equals(other.caller)
-                && caller.filter(known -> known.role() == Caller.Role.POOL).isPresent();
-    }
-
     Duration silence(long now) {
         return Duration.ofNanos(now - receivedAt);
     }

@@ -33,9 +33,6 @@ public final class Pools {
     private static final Logger LOG = LoggerFactory.getLogger(Pools.class);
 
     private static final int MAX_FOLLOWERS = 1000;
-
-    /** Keeps one application host from locking out the controllers of the others. */
-    private static final int MAX_PER_POOL_CERTIFICATE = MAX_FOLLOWERS / 2;
     /** Limits the pools that a switchover names in its progress message, which is part of the node status. */
     private static final int MAX_NAMED = 10;
 
@@ -185,11 +182,7 @@ public final class Pools {
 
     synchronized PoolFollower join(ServerCallStreamObserver<PrimaryNews> call, Optional<Caller> caller) {
         PoolFollower follower = new PoolFollower(call, caller, nanoTime.getAsLong());
-        if (followers.stream().filter(follower::sharesPoolCertificate).count() >= MAX_PER_POOL_CERTIFICATE) {
-            follower.close(Status.RESOURCE_EXHAUSTED.withDescription(
-                    "too many pool followers use this certificate name: this agent accepts at most "
-                            + MAX_PER_POOL_CERTIFICATE));
-        } else if (followers.size() < MAX_FOLLOWERS) {
+        if (followers.size() < MAX_FOLLOWERS) {
             followers.add(follower);
         } else {
             follower.close(Status.RESOURCE_EXHAUSTED.withDescription(

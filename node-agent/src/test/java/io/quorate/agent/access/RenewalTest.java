@@ -2,11 +2,13 @@ package io.quorate.agent.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.agent.pki.Caller;
 import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.ClientCertificateFile;
 import io.quorate.agent.pki.IdentityException;
+import io.quorate.consensus.model.AuthorityRotation.Step;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.IssuePoolCertificateRequest;
 import io.quorate.proto.v1.RenewCertificateRequest;
@@ -115,6 +117,46 @@ class RenewalTest {
                         .setRequestedBy("root")
                         .build());
         assertThatThrownBy(() -> renew(pool)).hasMessageContaining("revoked").hasMessageEndingWith("--pool");
+    }
+
+    @Test
+    void repeated_renewals_return_the_same_successor() throws Exception {
+        String due = issue(Caller.Role.POOL, 300, 10);
+        String first = renew(due);
+
+        assertThat(renew(due)).isEqualTo(first);
+    }
+
+    @Test
+    void an_operator_of_the_new_authority_obtains_a_pool_certificate_during_a_rotation() throws Exception {
+        var unused = agents.call(N1, agents.localOperator())
+                .rotateAuthority(RotateAuthorityRequest.newBuilder()
+                        .setGoal(RotateAuthorityRequest.Goal.GOAL_PREPARE)
+                        .setRequestedBy("root")
+                        .build());
+        await().atMost(Duration.ofSeconds(30))
+                .until(() -> agents.state().rotation().orElseThrow().step() == Step.PREPARED);
+        String operator = ClientCertificateFile.of(
+                agents.credentials(N1).files().readForClients(),
+                new Caller(TlsAgents.CLUSTER, Caller.Role.OPERATOR, "pool1"),
+                Instant.now(),
+                Instant.now().plus(Duration.ofDays(9)),
+                Optional.of(Duration.ofDays(9)),
+                List.of());
+
+        assertThat(renew(agents.call(N1, operator)
+                        .issuePoolCertificate(IssuePoolCertificateRequest.getDefaultInstance())
+                        .getFile()))
+                .isEmpty();
+
+        await().atMost(Duration.ofSeconds(30))
+                .until(() -> agents.state().certificates().stream()
+                        .anyMatch(each -> each.isPool()
+                                && each.authority()
+                                        .equals(agents.state()
+                                                .rotation()
+                                                .orElseThrow()
+                                                .authority())));
     }
 
     private static String names(String file) throws Exception {
