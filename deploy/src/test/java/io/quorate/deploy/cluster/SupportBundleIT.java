@@ -174,7 +174,7 @@ class SupportBundleIT {
         secrets.add(join.substring(join.lastIndexOf('.') + 1));
         secrets.addAll(run(hosts, "grep -rhE '^[A-Za-z0-9+/=_-]{16,}$' $HOME/n1/etc/secrets $HOME/n?/state/tls", 0)
                 .lines()
-                .filter(line -> !line.isBlank())
+                .filter(line -> !line.isBlank() && !line.startsWith("exit code"))
                 .toList());
         return secrets;
     }
