@@ -194,12 +194,7 @@ class DegradedIT {
                     }
                 }
             }
-            cluster.awaitThat(
-                    "80 % of " + usual + " commits are back",
-                    needsCommands
-                            ? RECOVERED
-                            : RECOVERED.minusSeconds(namedAfter).plus(SAMPLE),
-                    () -> commits() >= 0.8 * usual);
+            cluster.awaitThat("80 % of " + usual + " commits are back", RECOVERED, () -> commits() >= 0.8 * usual);
             System.out.printf(
                     "RESULT %s: named after %d s, recovered after %d s, longest gap %d ms%n%s%n",
                     resource,
