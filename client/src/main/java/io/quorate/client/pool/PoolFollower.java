@@ -1,6 +1,7 @@
 package io.quorate.client.pool;
 
 import io.quorate.client.PrimaryWatch;
+import io.quorate.common.status.PoolConditions;
 import io.quorate.proto.v1.PoolReport;
 import io.quorate.proto.v1.PrimaryNews;
 import java.io.IOException;
@@ -73,7 +74,7 @@ public final class PoolFollower {
                 Optional<PoolProbe.Target> target = latest.confirmed().flatMap(controller::target);
                 agents.report(self.toBuilder()
                         .mergeFrom(controller.report())
-                        .setCondition(monitor.step(target).toProto())
+                        .setCondition(PoolConditions.toProto(monitor.step(target)))
                         .setEpoch(target.map(PoolProbe.Target::epoch).orElse(0L))
                         .build());
                 boolean isUrgent = controller.isDraining() && !controller.isFailing();

@@ -2,7 +2,7 @@ package io.quorate.client.pool;
 
 import io.quorate.client.pool.PoolProbe.Result;
 import io.quorate.client.pool.PoolProbe.Target;
-import io.quorate.common.status.PoolState;
+import io.quorate.common.PoolState;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -1,7 +1,7 @@
 package io.quorate.client.pool;
 
 import io.quorate.client.Endpoint;
-import io.quorate.common.status.PoolState;
+import io.quorate.common.PoolState;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,7 +1,7 @@
 package io.quorate.client.settings;
 
-import io.quorate.common.HbaRule;
 import io.quorate.common.SecretMask;
+import io.quorate.common.host.HbaRule;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;

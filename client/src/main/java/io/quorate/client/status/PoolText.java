@@ -5,7 +5,8 @@ import io.quorate.client.output.JsonText;
 import io.quorate.client.output.Style;
 import io.quorate.client.output.TextTable;
 import io.quorate.client.output.TextTable.Cell;
-import io.quorate.common.status.PoolState;
+import io.quorate.common.PoolState;
+import io.quorate.common.status.PoolConditions;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.PoolEntry;
 import java.io.IOException;
@@ -23,7 +24,7 @@ final class PoolText {
         }
         TextTable table = new TextTable(List.of("POOL", "STATE", "CERTIFICATE"), Set.of());
         for (PoolEntry pool : status.getPools().getEntriesList()) {
-            PoolState state = PoolState.fromProto(pool.getCondition());
+            PoolState state = PoolConditions.fromProto(pool.getCondition());
             table.add(List.of(
                     new Cell(pool.getName()),
                     state.isFault() ? new Cell(state.word(), style::red) : new Cell(state.word()),
@@ -48,7 +49,7 @@ final class PoolText {
                         fields.field("name", pool.getName());
                         fields.field(
                                 "state",
-                                PoolState.fromProto(pool.getCondition()).word());
+                                PoolConditions.fromProto(pool.getCondition()).word());
                         fields.field("certificate", DisplayNames.orNull(pool.getCertificate()));
                         fields.field("role", DisplayNames.orNull(pool.getRole()));
                     });

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.client.Endpoint;
 import io.quorate.client.pool.PoolProbe.Result;
 import io.quorate.client.pool.PoolProbe.Target;
-import io.quorate.common.status.PoolState;
+import io.quorate.common.PoolState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.client.Endpoint;
 import io.quorate.client.pool.PoolProbe.Target;
-import io.quorate.common.status.PoolState;
+import io.quorate.common.PoolState;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -1,6 +1,6 @@
 package io.quorate.agent.observation;
 
-import io.quorate.common.status.PoolState;
+import io.quorate.common.PoolState;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -7,7 +7,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /** Times consecutive attempts, and summarizes them as a {@link Latency}. This class is thread-safe. */
@@ -52,8 +51,7 @@ public final class LatencyMeter {
     /** Ends the current attempt, if there is one. */
     public synchronized void end(long nanos, boolean succeeded) {
         begunAt.ifPresent(begin -> {
-            long millis =
-                    Math.max(TimeUnit.NANOSECONDS.toMillis(nanos - begin), succeeded ? 0 : baselineMs + FAILURE_MS);
+            long millis = Math.max(Duration.ofNanos(nanos - begin).toMillis(), succeeded ? 0 : baselineMs + FAILURE_MS);
             baselineMs = Math.min(baselineMs, millis);
             attempts.add(new Attempt(begin, nanos, millis));
         });
@@ -72,7 +70,7 @@ public final class LatencyMeter {
         expire(nanos);
         List<Attempt> all = new ArrayList<>(attempts);
         begunAt.ifPresent(begin -> {
-            long age = TimeUnit.NANOSECONDS.toMillis(nanos - begin);
+            long age = Duration.ofNanos(nanos - begin).toMillis();
             all.add(new Attempt(
                     begin,
                     nanos,

@@ -1,7 +1,7 @@
 package io.quorate.agent.peer;
 
 import io.quorate.agent.observation.ConnectedPools;
-import io.quorate.common.status.PoolState;
+import io.quorate.common.status.PoolConditions;
 import io.quorate.proto.v1.PoolEntry;
 import io.quorate.proto.v1.PoolList;
 
@@ -15,7 +15,7 @@ public final class PoolListCodec {
                 .forEach(pool -> message.addEntries(PoolEntry.newBuilder()
                         .setName(pool.name())
                         .setInstance(pool.instance())
-                        .setCondition(pool.state().toProto())
+                        .setCondition(PoolConditions.toProto(pool.state()))
                         .setEpoch(pool.epoch())
                         .setCertificate(pool.certificate())
                         .setRole(pool.role())));
@@ -28,7 +28,7 @@ public final class PoolListCodec {
                         .map(pool -> new ConnectedPools.Entry(
                                 pool.getName(),
                                 pool.getInstance(),
-                                PoolState.fromProto(pool.getCondition()),
+                                PoolConditions.fromProto(pool.getCondition()),
                                 pool.getEpoch(),
                                 pool.getCertificate(),
                                 pool.getRole()))

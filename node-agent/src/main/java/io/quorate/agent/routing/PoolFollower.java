@@ -4,7 +4,7 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.quorate.agent.observation.ConnectedPools;
 import io.quorate.agent.pki.Caller;
-import io.quorate.common.status.PoolState;
+import io.quorate.common.status.PoolConditions;
 import io.quorate.proto.v1.PoolReport;
 import io.quorate.proto.v1.PrimaryNews;
 import java.time.Duration;
@@ -47,7 +47,7 @@ final class PoolFollower {
         entry = Optional.of(new ConnectedPools.Entry(
                 name(),
                 latest.getInstance(),
-                PoolState.fromProto(latest.getCondition()),
+                PoolConditions.fromProto(latest.getCondition()),
                 latest.getEpoch(),
                 caller.map(Caller::name).orElse(""),
                 caller.map(known -> known.role().word()).orElse("")));

@@ -5,7 +5,7 @@ import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.ServerSessions;
 import io.quorate.agent.postgres.session.UpstreamConfig;
-import io.quorate.common.HbaRule;
+import io.quorate.common.host.HbaRule;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;

@@ -17,7 +17,7 @@ import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.agent.rpc.ListenException;
 import io.quorate.agent.transport.AgentTransport;
-import io.quorate.common.status.PoolState;
+import io.quorate.common.PoolState;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.proto.v1.PoolReport;
 import io.quorate.proto.v1.PoolServiceGrpc;

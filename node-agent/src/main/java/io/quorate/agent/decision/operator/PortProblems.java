@@ -5,7 +5,6 @@ import io.quorate.agent.decision.PortEvidence;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeStatus;
-import io.quorate.agent.postgres.Upstream;
 import io.quorate.common.Hint;
 import io.quorate.common.ProblemCode;
 import io.quorate.consensus.command.Promise;
@@ -60,8 +59,10 @@ final class PortProblems {
     }
 
     private static Hint wayOut(ClusterView view, Member primary) {
-        Upstream server = Upstream.of(view.state(), view.statuses());
-        String test = "pg_isready -h " + server.host() + " -p " + server.port();
+        String address = primary.postgresAddress();
+        int colon = address.lastIndexOf(':');
+        String test = "pg_isready -h "
+                + address.substring(0, colon).replace("[", "").replace("]", "") + " -p " + address.substring(colon + 1);
         String repair = "check the firewall and postgres.listen on " + primary.id() + ", and test with '" + test
                 + "' from another host";
         if (SwitchoverPreflight.check(view, Optional.empty()) instanceof Preflight.Ready ready

@@ -7,7 +7,7 @@ import io.quorate.agent.observation.ConnectedPools.Entry;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.peer.NodeStatusCodec;
 import io.quorate.agent.peer.StatusBuilder;
-import io.quorate.common.status.PoolState;
+import io.quorate.common.PoolState;
 import io.quorate.consensus.codec.CodecException;
 import java.util.List;
 import java.util.stream.IntStream;

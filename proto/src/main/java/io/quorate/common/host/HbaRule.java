@@ -1,5 +1,6 @@
-package io.quorate.common;
+package io.quorate.common.host;
 
+import io.quorate.common.HbaTokens;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
