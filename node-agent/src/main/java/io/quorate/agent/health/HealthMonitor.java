@@ -142,6 +142,7 @@ public final class HealthMonitor implements AutoCloseable {
 
     private void requestSwitchovers() {
         ClusterView view = views.get();
+        fullDisk.requestIfDue(view.state(), DiskSwitchover.target(view, self), BEFORE_SWITCHOVER);
         long now = System.nanoTime();
         limits.ifPresent(own -> own.observe(view, now));
         Optional<NodeId> healthier = DegradedSwitchover.target(view, self);
@@ -152,7 +153,6 @@ public final class HealthMonitor implements AutoCloseable {
                 view.state(),
                 healthier.filter(to -> obstacle.isEmpty()),
                 PortEvidence.isPrimaryUnreachable(view) ? Duration.ZERO : BEFORE_SWITCHOVER);
-        fullDisk.requestIfDue(view.state(), DiskSwitchover.target(view, self), BEFORE_SWITCHOVER);
         failback.requestIfDue(
                 view.state(),
                 Failback.target(view, self),

@@ -49,8 +49,9 @@ final class BlockingProposals {
                 isAppliedLocally = awaitIndex(applied.index());
             } else if (outcome instanceof ProposalOutcome.Rejected refused) {
                 // On a slow disk, the next renewal would overtake every release that waited for the previous one.
-                isAppliedLocally =
-                        refused.rejection().code() == Rejection.Code.RENEWED_MEANWHILE || awaitIndex(refused.index());
+                isAppliedLocally = (command instanceof ClusterCommand.ReleaseLease
+                                && refused.rejection().code() == Rejection.Code.RENEWED_MEANWHILE)
+                        || awaitIndex(refused.index());
             }
             return isAppliedLocally
                     ? outcome

@@ -23,7 +23,7 @@ final class FinalRelease {
     private final BlockingProposals proposals;
     private final Epoch epoch;
 
-    /** The number of renewals that a rejection has proved. With a slow disk, this node applies them much later. */
+    /** The number of renewals that a rejection has revealed. With a slow disk, this node applies them much later. */
     private long knownRenewals;
 
     FinalRelease(NodeParts parts, BlockingProposals proposals, Epoch epoch) {
