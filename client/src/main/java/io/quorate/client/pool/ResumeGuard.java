@@ -21,15 +21,20 @@ import java.util.stream.Stream;
 final class ResumeGuard {
     /**
      * The script ignores termination signals. A service manager sends them to all processes of a service, which is
-     * exactly when the guard is needed.
+     * exactly when the guard is needed. If an update has renamed Java's directory, it finds Java as the launcher does.
      */
     private static final String SCRIPT = """
             trap '' HUP INT TERM
             echo
             exec >/dev/null
-            seconds=$1
-            shift
-            [ "$(timeout -s KILL "$seconds" head -n 1)" = dismissed ] || exec "$@"
+            seconds=$1 finder=$2 java=$3
+            shift 3
+            [ "$(timeout -s KILL "$seconds" head -n 1)" != dismissed ] || exit 0
+            if [ ! -x "$java" ]; then
+                [ -x "$JAVA_HOME/bin/java" ] || unset JAVA_HOME
+                . "$finder"
+            fi
+            exec "$java" "$@"
             """;
 
     private final Process shell;
@@ -44,13 +49,23 @@ final class ResumeGuard {
      * @param command the admin console command that ends the pause
      */
     static ResumeGuard start(Path socket, String command, Duration deadline) throws IOException {
+        return start(
+                socket,
+                command,
+                deadline,
+                System.getProperty("java.home", ""),
+                classPath(System.getProperty("java.class.path", "")));
+    }
+
+    static ResumeGuard start(Path socket, String command, Duration deadline, String javaHome, String classPath)
+            throws IOException {
         List<String> arguments = new ArrayList<>(List.of("/bin/sh", "-c", SCRIPT, "clusterctl-resume-guard"));
         arguments.add(String.valueOf(deadline.toSeconds()));
         arguments.add(
-                Path.of(System.getProperty("java.home", ""), "bin", "java").toString());
+                Path.of(classPath).resolveSibling("../../libexec/find-java.sh").toString());
+        arguments.add(Path.of(javaHome, "bin", "java").toString());
         arguments.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xmx32m"));
-        arguments.addAll(
-                List.of("-cp", classPath(System.getProperty("java.class.path", "")), ResumeMain.class.getName()));
+        arguments.addAll(List.of("-cp", classPath, ResumeMain.class.getName()));
         arguments.addAll(List.of(socket.toString(), command));
         Process shell = new ProcessBuilder(arguments)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)

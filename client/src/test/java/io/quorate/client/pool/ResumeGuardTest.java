@@ -7,6 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 class ResumeGuardTest {
@@ -24,5 +26,21 @@ class ResumeGuardTest {
         } finally {
             guard.dismiss();
         }
+    }
+
+    @Test
+    @Timeout(20)
+    void the_guard_finds_java_again_if_an_update_has_moved_it(@TempDir Path home) throws Exception {
+        Path result = home.resolve("result");
+        Path java = Files.writeString(home.resolve("java"), "#!/bin/sh\necho \"$@\" >" + result + "\n");
+        assertThat(java.toFile().setExecutable(true)).isTrue();
+        Files.writeString(Files.createDirectory(home.resolve("libexec")).resolve("find-java.sh"), "java=" + java);
+        String jars = Files.createDirectories(home.resolve("lib/client")) + "/*";
+        ResumeGuard guard =
+                ResumeGuard.start(home.resolve("socket"), "RESUME", Duration.ofMinutes(1), home + "/removed", jars);
+        ProcessHandle shell = ProcessHandle.of(guard.pid()).orElseThrow();
+        guard.trigger();
+        shell.onExit().get();
+        assertThat(result).content().contains(jars, "socket RESUME");
     }
 }
