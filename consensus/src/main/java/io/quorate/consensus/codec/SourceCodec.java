@@ -6,11 +6,13 @@ import io.quorate.consensus.model.SourceLogin;
 import io.quorate.consensus.model.SourceLogin.ClearText;
 import io.quorate.consensus.model.SourceServer;
 import io.quorate.consensus.model.StandbyCluster;
+import io.quorate.consensus.model.Timeline;
 import io.quorate.proto.v1.ClusterCommand;
 import io.quorate.proto.v1.FollowSource;
 import io.quorate.proto.v1.ForgetSource;
 import io.quorate.proto.v1.PromoteCluster;
 import io.quorate.proto.v1.RecordSource;
+import java.util.Optional;
 
 /** Converts the state and the commands of standby clusters to and from their messages. */
 public final class SourceCodec {
@@ -25,6 +27,7 @@ public final class SourceCodec {
                 .setSinceEpoch(standby.since().number());
         standby.upstream().ifPresent(server -> message.setUpstream(toProto(server)));
         standby.demotedAt().ifPresent(end -> message.setDemotedAt(ModelCodec.toProto(end)));
+        standby.provenDemotion().ifPresent(timeline -> message.setProvenDemotionTimeline((int) timeline.number()));
         return message.build();
     }
 
@@ -90,7 +93,10 @@ public final class SourceCodec {
                 fromProto(message.getSource()),
                 Fields.epoch("epoch", message.getSinceEpoch()),
                 Fields.optional(message.hasUpstream(), message.getUpstream(), SourceCodec::fromProto),
-                Fields.optional(message.hasDemotedAt(), message.getDemotedAt(), ModelCodec::fromProto));
+                Fields.optional(message.hasDemotedAt(), message.getDemotedAt(), ModelCodec::fromProto),
+                Optional.of(Integer.toUnsignedLong(message.getProvenDemotionTimeline()))
+                        .filter(number -> number != 0)
+                        .map(Timeline::new));
     }
 
     static Source fromProto(io.quorate.proto.v1.Source message) throws CodecException {

@@ -64,7 +64,8 @@ final class SourceTransitions {
                     ? Transition.rejected(state, Code.NO_LEASE, "the cluster still follows its source")
                     : Transition.applied(state.change()
                             .standby(state.standby()
-                                    .map(former -> new StandbyCluster(Phase.PROMOTED, Source.NONE, former.since())))
+                                    .map(former -> new StandbyCluster(Phase.PROMOTED, Source.NONE, former.since())
+                                            .withProof(former.provenDemotion())))
                             .build());
         }
         if (!state.isFollowing() && !(state.isDemoting() && command instanceof SourceCommand.Report)) {
@@ -99,7 +100,8 @@ final class SourceTransitions {
             return Transition.rejected(state, Code.NOT_ESTABLISHED, "the cluster has no data yet");
         }
         ClusterState demoting = state.change()
-                .standby(Optional.of(new StandbyCluster(Phase.DEMOTING, command.source(), since)))
+                .standby(Optional.of(new StandbyCluster(Phase.DEMOTING, command.source(), since)
+                        .withProof(state.standby().flatMap(StandbyCluster::provenDemotion))))
                 .build();
         return Transition.applied(
                 state.lease().isEmpty() && command.sourceHasPrimary() ? demoted(demoting, Optional.empty()) : demoting);
@@ -135,7 +137,12 @@ final class SourceTransitions {
         if (state.isDemoting()) {
             return Transition.applied(state.change()
                     .standby(Optional.of(new StandbyCluster(
-                            Phase.DEMOTING, standby.source(), standby.since(), Optional.of(server), Optional.empty())))
+                            Phase.DEMOTING,
+                            standby.source(),
+                            standby.since(),
+                            Optional.of(server),
+                            Optional.empty(),
+                            standby.provenDemotion())))
                     .build());
         }
         if (standby.upstream()
@@ -195,8 +202,12 @@ final class SourceTransitions {
                 Optional.of(holder.incarnation()),
                 Optional.empty(),
                 false);
+        Optional<Timeline> proof = !command.isConfirmed() && state.formatVersion() >= StandbyCluster.PROOF_FORMAT
+                ? Optional.of(timeline)
+                : Optional.empty();
         return Transition.applied(GrantTransitions.withLease(state, lease)
-                .standby(state.standby().map(before -> new StandbyCluster(Phase.PROMOTED, before.source(), last)))
+                .standby(state.standby()
+                        .map(before -> new StandbyCluster(Phase.PROMOTED, before.source(), last).withProof(proof)))
                 .sync(Optional.of(
                         SyncReplication.established(last, holder.node(), holder.incarnation(), others, others.size())))
                 .unreported(List.of(new ReservedTimeline(last, timeline)))

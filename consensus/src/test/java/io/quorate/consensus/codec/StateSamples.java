@@ -97,6 +97,13 @@ final class StateSamples {
         for (StandbyCluster.Phase phase : StandbyCluster.Phase.values()) {
             samples.put("state-" + phase.name().toLowerCase(Locale.ROOT), withSource(phase));
         }
+        ClusterState promoted = withSource(StandbyCluster.Phase.PROMOTED);
+        samples.put(
+                "state-proven",
+                promoted.change()
+                        .formatVersion(StandbyCluster.PROOF_FORMAT)
+                        .standby(promoted.standby().map(standby -> standby.withProof(Optional.of(new Timeline(2)))))
+                        .build());
         return samples;
     }
 

@@ -17,6 +17,7 @@ import static io.quorate.consensus.statemachine.Applying.applied;
 import static io.quorate.consensus.statemachine.Applying.refused;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.consensus.codec.SourceCodec;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.Evidence;
 import io.quorate.consensus.command.Promise;
@@ -26,6 +27,7 @@ import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Source;
+import io.quorate.consensus.model.StandbyCluster;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.util.List;
@@ -192,6 +194,25 @@ class SourceTransitionsTest {
                         new ClusterCommand.RemoveMember(NODE_C, "ops")),
                 new ClusterCommand.RemoveMember(NODE_A, "ops"),
                 Code.QUORUM_NOT_SAFE);
+    }
+
+    @Test
+    void only_a_promotion_without_a_confirmation_records_a_proof() {
+        ClusterState current = applied(demoted, new ClusterCommand.UseFormat(StandbyCluster.PROOF_FORMAT));
+        ClusterState proven = applied(current, promote(current, 3, false, NODE_A));
+        ClusterState cancelled = applied(
+                proven,
+                new SourceCommand.Follow(proven.lastEpoch(), SOURCE, false),
+                new SourceCommand.Forget(proven.lastEpoch()));
+        assertThat(Stream.of(
+                                proven,
+                                cancelled,
+                                SourceTransitions.demoted(proven, Optional.of(END)),
+                                applied(current, promote(current, 3, true, NODE_A)),
+                                applied(demoted, promote(demoted, 3, false, NODE_A)))
+                        .map(state -> SourceCodec.toProto(state.standby().orElseThrow())
+                                .getProvenDemotionTimeline()))
+                .containsExactly(3, 3, 0, 0, 0);
     }
 
     private static ClusterCommand release(Optional<WalPosition> end) {
