@@ -39,7 +39,11 @@ public enum OperationKind {
     SETTINGS_CHANGE,
     SCHEDULED,
     /** The periodic inspection of the backup repository, which is not listed. */
-    INSPECTION;
+    INSPECTION,
+    /** The demotion of the cluster to a standby cluster. */
+    DEMOTE,
+    /** The promotion of a standby cluster. It is one entry in the Raft log, and is not listed. */
+    PROMOTE;
 
     /** Returns the kind with this identifier, or empty for a kind of a later version. */
     public static Optional<OperationKind> of(String id) {

@@ -126,7 +126,7 @@ public enum ProblemCode {
             ProblemSeverity.WRITES_WAIT,
             "a connection pool cannot reach the primary",
             Hint.of(
-                    "on the pool's host, check the network path to the primary and the logs of the services quorate-pgbouncer and pgbouncer; a pool causes no failover, so switch over if its host can reach only a standby")),
+                    "on the pool's host, check the network path to the primary and the logs of the services quorate-pgbouncer and pgbouncer; a pool causes no failover, so switch over if its host can reach only a standby; if this cluster has taken over from another site, run 'clusterctl pgbouncer use' there")),
     SWITCHOVER_PENDING(
             ProblemSeverity.WRITES_WAIT,
             "a switchover or failover is taking unusually long",

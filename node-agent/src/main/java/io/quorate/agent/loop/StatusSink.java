@@ -32,6 +32,7 @@ public interface StatusSink {
      * Pauses the connection pools, because the server is about to stop for this switchover. Waits up to a few seconds
      * for their transactions. The pools resume automatically when the switchover ends. Runs on the operation thread.
      *
+     * @param switchover the ID of the switchover, or the negated epoch for a demotion of the cluster
      * @param phase receives a message that names the pools being waited for
      * @return true if there was a pool, so that time may have passed
      */

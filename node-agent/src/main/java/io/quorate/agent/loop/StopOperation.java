@@ -276,6 +276,10 @@ final class StopOperation {
             // A failed checkpoint only makes the shutdown take longer. The shutdown is still clean.
             StopLimit limit = request.limits().checkpoint();
             ActionResult<Void> unused = parts.server().checkpoint(limit.time(), limit.start(parts.nanoTime()));
+            // After an interrupt the shutdown would fail immediately, and a server whose shutdown fails is killed.
+            if (pausePoolsForDemotion() && Thread.currentThread().isInterrupted()) {
+                return ActionResult.failed("the agent is shutting down");
+            }
         }
         phase.accept(OperationCode.STOP.named("stopping the node: stopping PostgreSQL"));
         StopLimit remaining = request.remaining();
@@ -292,6 +296,16 @@ final class StopOperation {
         WalPosition end = ((ActionResult.Done<WalPosition>) stop).value();
         release(end);
         return ActionResult.done();
+    }
+
+    /** Pauses the connection pools if this shutdown completes a demotion. Returns true if there was a pool to pause. */
+    private boolean pausePoolsForDemotion() {
+        return state().isDemoting()
+                && !state().isLeasePaused()
+                && parts.statuses()
+                        .pausePools(
+                                -view.state().lastEpoch().number(),
+                                step -> phase.accept(OperationCode.STOP.named(step)));
     }
 
     /**

@@ -36,11 +36,19 @@ public record ConnectedPools(List<Entry> entries, int omitted) {
      * @param instance distinguishes controllers of the same name; 0 for earlier versions
      * @param epoch the epoch of the primary to which the state refers
      * @param certificate the name in the verified client certificate; like the role, it is empty without TLS
+     * @param hasOtherCluster whether the controller can move its pool to a second cluster
      */
-    public record Entry(String name, long instance, PoolState state, long epoch, String certificate, String role) {
+    public record Entry(
+            String name,
+            long instance,
+            PoolState state,
+            long epoch,
+            String certificate,
+            String role,
+            boolean hasOtherCluster) {
         /** Returns a copy whose state is unknown. */
         public Entry withoutState() {
-            return new Entry(name, instance, PoolState.UNKNOWN, 0, certificate, role);
+            return new Entry(name, instance, PoolState.UNKNOWN, 0, certificate, role, hasOtherCluster);
         }
     }
 

@@ -18,6 +18,7 @@ public final class PoolListCodec {
                         .setCondition(PoolConditions.toProto(pool.state()))
                         .setEpoch(pool.epoch())
                         .setCertificate(pool.certificate())
+                        .setHasOtherCluster(pool.hasOtherCluster())
                         .setRole(pool.role())));
         return message.build();
     }
@@ -31,7 +32,8 @@ public final class PoolListCodec {
                                 PoolConditions.fromProto(pool.getCondition()),
                                 pool.getEpoch(),
                                 pool.getCertificate(),
-                                pool.getRole()))
+                                pool.getRole(),
+                                pool.getHasOtherCluster()))
                         .toList(),
                 message.getOmitted());
     }

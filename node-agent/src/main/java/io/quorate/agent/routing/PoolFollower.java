@@ -50,7 +50,8 @@ final class PoolFollower {
                 PoolConditions.fromProto(latest.getCondition()),
                 latest.getEpoch(),
                 caller.map(Caller::name).orElse(""),
-                caller.map(known -> known.role().word()).orElse("")));
+                caller.map(known -> known.role().word()).orElse(""),
+                latest.getHasOtherCluster()));
         receivedAt = now;
     }
 

@@ -87,6 +87,7 @@ public final class Pools {
      * the thread is interrupted, or if this node stops accepting writes, so that it never delays a failover. The pools
      * resume when this switchover ends, whatever its outcome.
      *
+     * @param switchover the ID of the switchover, or the negated epoch for a demotion of the cluster
      * @param phase receives a message that names the pools being waited for
      * @return true if there was at least one pool
      */
@@ -96,7 +97,7 @@ public final class Pools {
         if (names.isEmpty()) {
             return false;
         }
-        phase.accept("switchover: pausing the " + names);
+        phase.accept((switchover < 0 ? "demotion" : "switchover") + ": pausing the " + names);
         try {
             awaitAnswers(switchover, start).forEach(this::note);
         } catch (InterruptedException e) {
@@ -174,10 +175,11 @@ public final class Pools {
     }
 
     private boolean isPending(long switchover) {
-        return state.get()
-                .switchover()
-                .filter(pending -> pending.id() == switchover)
-                .isPresent();
+        ClusterState now = state.get();
+        if (switchover < 0) {
+            return now.isDemoting() && now.lastEpoch().number() == -switchover;
+        }
+        return now.switchover().filter(pending -> pending.id() == switchover).isPresent();
     }
 
     synchronized PoolFollower join(ServerCallStreamObserver<PrimaryNews> call, Optional<Caller> caller) {

@@ -8,6 +8,8 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.StandbyCluster;
+import io.quorate.consensus.model.Timeline;
 import io.quorate.proto.v1.PrimaryNews;
 import io.quorate.proto.v1.WritableNode;
 import java.util.Map;
@@ -25,7 +27,14 @@ final class PrimaryUpdates {
     static PrimaryNews of(NodeStatus own, Map<NodeId, SeenStatus> others, ClusterState state, long pauseFor) {
         PrimaryNews.Builder update = PrimaryNews.newBuilder()
                 .setAgentIncarnation(own.agentIncarnation())
-                .setSupportsPoolRole(state.formatVersion() >= ClusterCommand.POOL_ROLE_FORMAT);
+                .setSupportsPoolRole(state.formatVersion() >= ClusterCommand.POOL_ROLE_FORMAT)
+                .setLastEpoch(state.lastEpoch().number())
+                .setFollowing(state.isFollowing())
+                .setSystemIdentifier(state.systemIdentifier().orElse(0L));
+        if (state.isFollowing() && !state.history().isEmpty()) {
+            update.setDemotedTimeline(
+                    state.history().get(state.history().size() - 1).timeline().number());
+        }
         state.members().values().stream()
                 .filter(Member::isData)
                 .forEach(member -> update.addApiAddresses(member.apiAddress()));
@@ -38,6 +47,10 @@ final class PrimaryUpdates {
                         .setEpoch(promotion.epoch().number())
                         .setPostgresAddress(member.postgresAddress())
                         .setFirstHand(isOwn)
+                        .setProvenDemotionTimeline(state.standby()
+                                .flatMap(StandbyCluster::provenDemotion)
+                                .map(Timeline::number)
+                                .orElse(0L))
                         .setPauseForSwitchover(isOwn ? pauseFor : 0));
             }
         });

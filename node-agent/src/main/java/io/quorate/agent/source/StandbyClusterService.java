@@ -6,6 +6,7 @@ import io.quorate.agent.decision.source.DemotionCheck;
 import io.quorate.agent.decision.source.PromotionCheck;
 import io.quorate.agent.decision.source.RoleChange;
 import io.quorate.agent.decision.source.RoleChange.Verdict;
+import io.quorate.agent.decision.source.RoleChangeEffects;
 import io.quorate.agent.decision.source.SourceSurvey;
 import io.quorate.agent.events.Journal;
 import io.quorate.agent.observation.ClusterView;
@@ -224,7 +225,7 @@ public final class StandbyClusterService extends StandbyClusterServiceGrpc.Stand
                         () -> {
                             commands.requireFormat(SourceCommand.FORMAT);
                             String requester = RequestChecks.requestedBy(requestedBy);
-                            RoleChange change = run(check);
+                            RoleChange change = RoleChangeEffects.check(run(check), views.get());
                             if (isDryRun || change.command().isEmpty()) {
                                 return toReply(change);
                             }

@@ -19,6 +19,9 @@ import io.quorate.agent.rpc.ListenException;
 import io.quorate.agent.transport.AgentTransport;
 import io.quorate.common.PoolState;
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.StandbyCluster;
 import io.quorate.proto.v1.PoolReport;
 import io.quorate.proto.v1.PoolServiceGrpc;
 import io.quorate.proto.v1.PrimaryNews;
@@ -28,6 +31,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
@@ -102,8 +106,8 @@ class PoolsTest {
 
         await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(pools.connected().entries())
-                        .containsExactly(
-                                new ConnectedPools.Entry("a    " + "b".repeat(195), 0, PoolState.UNKNOWN, 7, "", "")));
+                        .containsExactly(new ConnectedPools.Entry(
+                                "a    " + "b".repeat(195), 0, PoolState.UNKNOWN, 7, "", "", false)));
         follower.onCompleted();
         await().atMost(TIMEOUT).until(() -> pools.connected().total() == 0);
     }
@@ -210,6 +214,20 @@ class PoolsTest {
         assertThat(news.getPrimary().getPauseForSwitchover()).isEqualTo(1);
 
         awaitNews(PRIMARY, update -> update.hasPrimary() && update.getPrimary().getPauseForSwitchover() == 0);
+    }
+
+    @Test
+    void a_demotion_pauses_the_pools_until_it_is_cancelled() {
+        ClusterState before = state;
+        state = before.change()
+                .standby(Optional.of(
+                        new StandbyCluster(StandbyCluster.Phase.DEMOTING, ClusterStates.SOURCE, Epoch.NONE)))
+                .build();
+        CompletableFuture<Boolean> paused = pause(-before.lastEpoch().number());
+        assertThat(paused).isNotDone();
+        state = before;
+        assertThat(paused).succeedsWithin(TIMEOUT);
+        awaitNews(PRIMARY, update -> update.getPrimary().getPauseForSwitchover() == 0);
     }
 
     @Test

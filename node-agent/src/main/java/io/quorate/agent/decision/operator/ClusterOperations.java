@@ -95,6 +95,15 @@ public final class ClusterOperations {
                         each.requestedBy(),
                         "releasing the data on " + each.holder(),
                         true)));
+        if (state.isDemoting()) {
+            all.add(entry(
+                    OperationKind.DEMOTE,
+                    "",
+                    "demotion of the cluster",
+                    "",
+                    "the primary has not stopped yet; 'clusterctl standby-cluster promote' cancels the demotion",
+                    false));
+        }
         if (state.policies().isPending() && !state.isFollowing()) {
             PolicyVersion policy = state.desiredPolicy();
             all.add(entry(

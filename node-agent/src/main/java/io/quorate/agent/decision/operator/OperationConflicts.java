@@ -40,32 +40,34 @@ public final class OperationConflicts {
      * and a missing entry fails the initialization of this class.
      */
     static final String TABLE = """
-                                  1  2  3  4  5  6  7  8  9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25
-             1 restore            X  X  X  n  n  c  .  c  n  .  .  n  X  r  r  r  r  r  .  .  .  .  .  .  .
-             2 upgrade            X  X  X  n  n  c  .  c  n  .  .  n  X  r  r  r  r  r  .  .  .  .  .  .  .
-             3 rollback           X  X  X  n  n  c  .  c  n  .  .  n  X  r  r  r  r  r  .  .  .  .  .  .  .
-             4 replacement_check  X  X  X  n  n  .  .  .  n  .  .  n  .  r  r  r  r  r  .  .  .  .  .  .  .
-             5 analyze            .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .
-             6 backup             X  X  X  .  .  r  .  .  n  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .
-             7 verification       .  .  .  .  .  .  r  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .
-             8 dump               n  n  n  .  .  .  .  r  n  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .
-             9 restart            X  X  X  c  c  c  .  c  n  n  n  .  .  r  r  r  r  r  .  .  .  .  .  .  .
-            10 reload             .  .  .  .  .  .  .  .  n  n  n  .  .  r  r  r  r  r  .  .  .  .  .  .  .
-            11 reinit             X  X  X  c  .  .  .  .  n  n  r  n  .  r  r  r  r  r  .  .  .  .  .  .  .
-            12 retained_delete    n  n  n  n  .  .  .  .  .  .  n  n  .  .  .  .  .  .  .  .  .  .  .  .  .
-            13 rolling_restart    X  X  X  .  .  .  .  .  r  .  r  .  X  r  r  r  r  r  .  .  .  .  .  .  .
-            14 switchover         X  X  X  c  c  c  .  c  n  .  n  .  .  r  r  r  r  r  .  .  .  .  .  .  .
-            15 failover           c  c  c  c  c  c  .  c  .  .  .  .  .  r  r  r  r  r  .  .  .  .  .  .  .
-            16 pause              .  .  .  .  .  .  .  .  .  .  .  .  .  r  r  r  r  r  .  .  .  .  .  .  .
-            17 cluster_stop       X  X  X  c  c  c  .  c  .  .  .  .  .  r  r  r  r  r  .  .  .  .  .  .  .
-            18 detach             X  X  X  c  c  c  .  c  n  .  .  .  X  r  r  r  r  r  .  .  r  .  .  .  .
-            19 policy_change      .  .  .  .  .  .  .  .  .  .  .  .  .  r  r  r  r  r  r  .  .  .  .  .  .
-            20 ca_rotation        .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  r  .  r  r  .  .  .  .
-            21 member_move        .  .  .  .  .  .  .  .  .  .  .  .  .  r  r  r  r  r  .  r  r  .  .  .  .
-            22 member_change      n  n  n  .  .  .  .  .  .  .  .  .  .  r  r  r  r  r  .  r  r  .  .  .  .
-            23 settings_change    X  X  X  .  .  .  .  .  .  .  .  .  .  .  .  .  .  r  .  .  .  .  r  .  .
-            24 scheduled          r  r  r  .  .  .  .  .  r  r  r  .  .  r  r  r  r  r  .  .  .  .  .  r  .
-            25 inspection         .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  r
+                                  1  2  3  4  5  6  7  8  9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27
+             1 restore            X  X  X  n  n  c  .  c  n  .  .  n  X  r  r  r  r  r  .  .  .  .  .  .  .  X  .
+             2 upgrade            X  X  X  n  n  c  .  c  n  .  .  n  X  r  r  r  r  r  .  .  .  .  .  .  .  X  .
+             3 rollback           X  X  X  n  n  c  .  c  n  .  .  n  X  r  r  r  r  r  .  .  .  .  .  .  .  X  .
+             4 replacement_check  X  X  X  n  n  .  .  .  n  .  .  n  .  r  r  r  r  r  .  .  .  .  .  .  .  X  .
+             5 analyze            .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .
+             6 backup             X  X  X  .  .  r  .  .  n  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .
+             7 verification       .  .  .  .  .  .  r  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .
+             8 dump               n  n  n  .  .  .  .  r  n  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .
+             9 restart            X  X  X  c  c  c  .  c  n  n  n  .  .  r  r  r  r  r  .  .  .  .  .  .  .  .  .
+            10 reload             .  .  .  .  .  .  .  .  n  n  n  .  .  r  r  r  r  r  .  .  .  .  .  .  .  .  .
+            11 reinit             X  X  X  c  .  .  .  .  n  n  r  n  .  r  r  r  r  r  .  .  .  .  .  .  .  .  .
+            12 retained_delete    n  n  n  n  .  .  .  .  .  .  n  n  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .
+            13 rolling_restart    X  X  X  .  .  .  .  .  r  .  r  .  X  r  r  r  r  r  .  .  .  .  .  .  .  X  .
+            14 switchover         X  X  X  c  c  c  .  c  n  .  n  .  .  r  r  r  r  r  .  .  .  .  .  .  .  r  .
+            15 failover           c  c  c  c  c  c  .  c  .  .  .  .  .  r  r  r  r  r  .  .  .  .  .  .  .  r  .
+            16 pause              .  .  .  .  .  .  .  .  .  .  .  .  .  r  r  r  r  r  .  .  .  .  .  .  .  .  .
+            17 cluster_stop       X  X  X  c  c  c  .  c  .  .  .  .  .  r  r  r  r  r  .  .  .  .  .  .  .  .  .
+            18 detach             X  X  X  c  c  c  .  c  n  .  .  .  X  r  r  r  r  r  .  .  r  .  .  .  .  r  .
+            19 policy_change      .  .  .  .  .  .  .  .  .  .  .  .  .  r  r  r  r  r  r  .  .  .  .  .  .  .  .
+            20 ca_rotation        .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  r  .  r  r  .  .  .  .  .  .
+            21 member_move        .  .  .  .  .  .  .  .  .  .  .  .  .  r  r  r  r  r  .  r  r  .  .  .  .  .  .
+            22 member_change      n  n  n  .  .  .  .  .  .  .  .  .  .  r  r  r  r  r  .  r  r  .  .  .  .  .  .
+            23 settings_change    X  X  X  .  .  .  .  .  .  .  .  .  .  .  .  .  .  r  .  .  .  .  r  .  .  .  .
+            24 scheduled          r  r  r  .  .  .  .  .  r  r  r  .  .  r  r  r  r  r  .  .  .  .  .  r  .  r  .
+            25 inspection         .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  .  r  .  .
+            26 demote             X  X  X  c  c  c  .  c  n  .  .  .  X  r  r  r  r  r  .  .  .  .  .  .  .  r  r
+            27 promote            .  .  .  .  .  .  .  .  r  .  r  .  .  .  .  r  r  .  .  .  .  .  .  .  .  r  r
             """;
 
     private static final List<OperationKind> KINDS = List.of(OperationKind.values());

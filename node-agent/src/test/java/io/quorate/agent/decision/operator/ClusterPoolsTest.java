@@ -29,7 +29,7 @@ class ClusterPoolsTest {
 
     @Test
     void no_pool_is_blamed_for_a_lost_or_previous_primary() {
-        report("node-b", Stream.of(new Entry("web", 1, PoolState.CANNOT_CONNECT, 6, "", "")));
+        report("node-b", Stream.of(new Entry("web", 1, PoolState.CANNOT_CONNECT, 6, "", "", true)));
         assertThat(ClusterPools.find(cluster.view())).isEmpty();
         report("node-b", Stream.of(FAULTY));
         assertThat(ClusterPools.find(cluster.silent(TestCluster.A).view())).isEmpty();
@@ -80,7 +80,7 @@ class ClusterPoolsTest {
     void the_limit_does_not_hide_an_operator_behind_working_pools() {
         Entry operator = pool("web", 0, PoolState.UNKNOWN);
         Stream<Entry> others =
-                IntStream.range(0, 200).mapToObj(i -> new Entry("app", i, PoolState.OK, 1, "app", "pool"));
+                IntStream.range(0, 200).mapToObj(i -> new Entry("app", i, PoolState.OK, 1, "app", "pool", true));
 
         assertThat(ConnectedPools.of(Stream.concat(others, Stream.of(operator)), 0)
                         .entries())
@@ -93,6 +93,6 @@ class ClusterPoolsTest {
     }
 
     private static Entry pool(String name, long instance, PoolState state) {
-        return new Entry(name, instance, state, TestCluster.EPOCH.number(), "pool1", "operator");
+        return new Entry(name, instance, state, TestCluster.EPOCH.number(), "pool1", "operator", true);
     }
 }

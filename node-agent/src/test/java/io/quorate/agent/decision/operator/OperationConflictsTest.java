@@ -7,12 +7,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.agent.decision.operator.OperationConflicts.Conflict;
+import io.quorate.agent.decision.source.RoleChange;
+import io.quorate.agent.decision.source.RoleChangeEffects;
 import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.Remarks;
 import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.common.OperationKind;
 import io.quorate.common.RunningOperation;
+import io.quorate.consensus.command.SourceCommand;
+import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.PauseState;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -92,6 +96,17 @@ final class OperationConflictsTest {
                         TestCluster.healthy().pause(PauseState.Kind.PAUSED).view()))
                 .extracting(RunningOperation::id)
                 .containsExactly("pause");
+    }
+
+    @Test
+    void a_restore_prevents_a_demotion_but_a_backup_does_not() {
+        RoleChange demotion = RoleChange.accepted(
+                new SourceCommand.Follow(TestCluster.EPOCH, ClusterStates.SOURCE, false), "", List.of());
+        assertThat(Stream.of("restore", "backup")
+                        .map(kind -> RoleChangeEffects.check(
+                                        demotion, running(StatusBuilder.primary("node-a"), "node-a", kind))
+                                .verdict()))
+                .containsExactly(RoleChange.Verdict.REFUSED, RoleChange.Verdict.ACCEPTED);
     }
 
     private static ClusterView running(StatusBuilder status, String node, String kind) {

@@ -39,7 +39,7 @@ class RedactorTest {
     void a_failed_pool_is_shown_without_its_name() {
         var state = ClusterStates.healthy();
         var pool = new ConnectedPools.Entry(
-                SECRET, 1, PoolState.DOWN, state.lastEpoch().number(), SECRET, "operator");
+                SECRET, 1, PoolState.DOWN, state.lastEpoch().number(), SECRET, "operator", true);
         StatusBuilder primary = StatusBuilder.primary(NODE_A.name())
                 .remarks(Remarks.NONE.withPools(new ConnectedPools(List.of(pool), 0)));
 
