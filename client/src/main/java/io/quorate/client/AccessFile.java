@@ -81,6 +81,15 @@ public final class AccessFile {
         return text;
     }
 
+    public String cluster() {
+        return cluster;
+    }
+
+    /** Returns the name by which an operator chooses this cluster in a route whose first cluster may have the same name. */
+    public String nameBeside(String first) {
+        return cluster.equals(first) ? cluster + "-other" : cluster;
+    }
+
     public Path path() {
         return file;
     }

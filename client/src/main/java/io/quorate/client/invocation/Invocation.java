@@ -15,7 +15,11 @@ import io.quorate.client.output.YamlText;
 import io.quorate.common.host.Instance;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.StatusSource;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -112,6 +116,30 @@ public final class Invocation {
             isAccessFileKnown = true;
         }
         return accessFile;
+    }
+
+    /**
+     * Reads the client certificate file of a second cluster, for the option {@code --other-access}.
+     *
+     * @throws UsageException if the file cannot be used, or is for the first cluster
+     */
+    public AccessFile otherAccessFile(Path file) {
+        String invalid = "invalid value \"" + file + "\" for --other-access: ";
+        if (accessFile().isEmpty()) {
+            throw new UsageException(
+                    "--other-access requires a client certificate for the first cluster too: add --access");
+        }
+        try {
+            AccessFile other = AccessFile.read(file);
+            if (other.endpoints().isEmpty() || !Collections.disjoint(other.endpoints(), requiredEndpoints())) {
+                throw new UsageException(invalid + "expected a file that lists the agents of another cluster");
+            }
+            return other;
+        } catch (FileSystemException e) {
+            throw new UsageException(invalid + "expected a readable file");
+        } catch (IOException e) {
+            throw new UsageException(invalid + e.getMessage());
+        }
     }
 
     private Optional<Access> access() {

@@ -56,6 +56,11 @@ public final class DatabasesFile {
         }
     }
 
+    boolean pointsAt(Endpoint primary) throws IOException {
+        String text = read();
+        return DatabasesText.pointedAt(text, primary).equals(text);
+    }
+
     private String read() throws IOException {
         if (Files.notExists(path)) {
             return "";

@@ -1,7 +1,6 @@
 package io.quorate.client.pool;
 
 import io.quorate.client.AccessFile;
-import io.quorate.client.PrimaryWatch;
 import io.quorate.client.invocation.DurationConverter;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
@@ -10,6 +9,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -50,7 +51,7 @@ public final class FollowCommand implements Callable<Integer> {
             names = "--file",
             paramLabel = "FILE",
             description =
-                    "File with the databases that follow the primary. pgbouncer.ini must include it. It is created if it is missing."
+                    "File with the databases that follow the primary. pgbouncer.ini must include it. It is created if it is missing. If FILE.other.pem exists, it is the certificate for a second cluster."
                             + " Default: /var/lib/quorate-pgbouncer/databases.ini.")
     private Path file = Path.of("/var/lib/quorate-pgbouncer/databases.ini");
 
@@ -85,20 +86,44 @@ public final class FollowCommand implements Callable<Integer> {
                 Requester.name(), checkedSocket(), checkedFile(), checkedLimits(), invocation::progress);
         KnownAgents known =
                 new KnownAgents(KnownAgents.beside(file), invocation.requiredEndpoints(), invocation::progress);
-        try (PrimaryWatch agents = invocation.watchPrimary();
-                CertificateRenewal renewal = new CertificateRenewal(known, invocation::progress)) {
-            agents.updateEndpoints(known.all());
-            invocation
-                    .accessFile()
-                    .filter(AccessFile::isRenewable)
-                    .map(AccessFile::path)
-                    .ifPresent(renewal::start);
-            Optional<String> refusal = runUntilSignal(follower, agents, known);
+        String name = ClusterFiles.nameOfFirst(invocation.accessFile());
+        List<WatchedCluster> clusters = new ArrayList<>();
+        try {
+            clusters.add(new WatchedCluster(
+                    name, invocation.watchPrimary(), known, invocation.accessFile(), invocation::progress));
+            watchOther(name).ifPresent(clusters::add);
+            Optional<String> refusal = runUntilSignal(follower, clusters);
             refusal.ifPresent(why -> invocation.progress("clusterctl: refused: " + why));
             return (refusal.isPresent() ? ExitCode.REFUSED : ExitCode.OK).number();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return ExitCode.OK.number();
+        } catch (IOException e) {
+            invocation.progress("clusterctl: could not read which cluster the pool uses: " + e);
+            return ExitCode.REFUSED.number();
+        } finally {
+            clusters.forEach(WatchedCluster::close);
+        }
+    }
+
+    /** Watches the second cluster, if there is one. Its unusable certificate must not stop the failovers in the first. */
+    private Optional<WatchedCluster> watchOther(String first) {
+        ClusterFiles files = new ClusterFiles(file);
+        try {
+            Optional<AccessFile> other = files.readOther();
+            if (other.isEmpty()) {
+                return Optional.empty();
+            }
+            AccessFile access = other.get();
+            return Optional.of(new WatchedCluster(
+                    access.nameBeside(first),
+                    PoolClusters.watch(access, invocation),
+                    new KnownAgents(files.otherAgents(), access.endpoints(), invocation::progress),
+                    other,
+                    invocation::progress));
+        } catch (IOException e) {
+            invocation.progress("clusterctl: warning: the pool cannot use its second cluster: " + e);
+            return Optional.empty();
         }
     }
 
@@ -106,8 +131,8 @@ public final class FollowCommand implements Callable<Integer> {
      * Runs the pool controller until the process receives a signal. The shutdown hook delays the exit until the pool
      * has been resumed.
      */
-    private static Optional<String> runUntilSignal(PoolFollower follower, PrimaryWatch agents, KnownAgents known)
-            throws InterruptedException {
+    private static Optional<String> runUntilSignal(PoolFollower follower, List<WatchedCluster> clusters)
+            throws IOException, InterruptedException {
         AtomicBoolean isStopping = new AtomicBoolean();
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
         Runnable awaitEnd = () -> {
@@ -117,7 +142,7 @@ public final class FollowCommand implements Callable<Integer> {
         };
         Runtime.getRuntime().addShutdownHook(new Thread(awaitEnd, "shutdown"));
         try {
-            return follower.run(agents, known::update, isStopping::get);
+            return follower.run(clusters, isStopping::get);
         } finally {
             ended.complete(true);
         }

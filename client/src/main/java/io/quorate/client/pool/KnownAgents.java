@@ -43,11 +43,13 @@ final class KnownAgents {
         return Stream.concat(learned.stream(), configured.stream()).distinct().toList();
     }
 
-    /** Takes the addresses only from the primary's agent, because another agent may be partitioned and out of date. */
+    /** Takes the addresses from the primary's agent, because another agent may be partitioned and out of date. */
     void update(PrimaryNews news) {
         List<Endpoint> named =
                 news.getApiAddressesList().stream().map(Endpoint::parse).toList();
-        if (!news.getPrimary().getFirstHand() || named.isEmpty() || named.equals(learned)) {
+        // A standby cluster has no primary, so any of its agents can report a new member.
+        boolean isCurrent = news.getPrimary().getFirstHand() || (news.getFollowing() && !all().containsAll(named));
+        if (!isCurrent || named.isEmpty() || named.equals(learned)) {
             return;
         }
         learned = named;

@@ -24,17 +24,27 @@ final class LatestPrimary {
     private final LongSupplier nanoTime;
     private PrimaryNews latest = PrimaryNews.getDefaultInstance();
     private long namedAt;
+    /** The update with the latest state of the Raft log, whether or not it names a primary. */
+    private PrimaryNews state = PrimaryNews.getDefaultInstance();
 
     LatestPrimary(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
     }
 
     void update(PrimaryNews news) {
+        // A demotion begins no epoch, but a promotion does.
+        if (news.getLastEpoch() > state.getLastEpoch()
+                || (news.getLastEpoch() == state.getLastEpoch() && !state.getFollowing())) {
+            state = news;
+        }
         if (!news.hasPrimary()) {
             return;
         }
         long now = nanoTime.getAsLong();
         boolean isClusterRecreated = news.getPrimary().getFirstHand() && now - namedAt > EPOCH_EXPIRY.toNanos();
+        if (isClusterRecreated) {
+            state = news;
+        }
         if (!latest.hasPrimary() || isLater(news) || isClusterRecreated) {
             latest = news;
         }
@@ -50,7 +60,29 @@ final class LatestPrimary {
 
     /** Returns the current primary only while an agent confirms that it accepts writes. */
     Optional<WritableNode> confirmed() {
-        return get().filter(primary -> nanoTime.getAsLong() - namedAt <= CONFIRMATION_EXPIRY.toNanos());
+        return get().filter(
+                        primary -> !isFollowing() && nanoTime.getAsLong() - namedAt <= CONFIRMATION_EXPIRY.toNanos());
+    }
+
+    /** Returns true if the cluster was a standby cluster when its agents last reported. */
+    boolean isFollowing() {
+        return state.getFollowing()
+                && state.getLastEpoch() >= latest.getPrimary().getEpoch();
+    }
+
+    /**
+     * Returns true if the other cluster's promotion has proved the demotion that is still in force here. The proof alone is not
+     * enough, because a lost site still has it when it returns. Every later promotion here has begun another timeline.
+     *
+     * @param knownEpoch an epoch that this cluster is known to have reached, which excludes the reports of outdated agents
+     */
+    boolean hasHandedOverTo(LatestPrimary other, long knownEpoch) {
+        return state.getDemotedTimeline() != 0
+                && state.getLastEpoch() >= knownEpoch
+                && state.getSystemIdentifier() == other.state.getSystemIdentifier()
+                && other.confirmed()
+                        .filter(primary -> primary.getProvenDemotionTimeline() == state.getDemotedTimeline())
+                        .isPresent();
     }
 
     /**

@@ -2,8 +2,10 @@ package io.quorate.client.pool;
 
 import io.quorate.client.Endpoint;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -46,6 +48,8 @@ final class PgBouncer implements Pool {
     private Optional<PgBouncerConsole> pausing = Optional.empty();
     /** The resume guard, which is present while this process may have paused PgBouncer. */
     private Optional<ResumeGuard> guard = Optional.empty();
+
+    private long nextReload = System.nanoTime();
 
     private record FailedReload(String message, long atNanos) {}
 
@@ -102,6 +106,42 @@ final class PgBouncer implements Pool {
         failedReload = Optional.empty();
         loaded = Optional.of(primary);
         return true;
+    }
+
+    @Override
+    public boolean reloadAgain() throws IOException {
+        if (System.nanoTime() - nextReload < 0) {
+            return false;
+        }
+        nextReload = System.nanoTime() + BETWEEN_FAILED_RELOADS.toNanos();
+        failedReload = reload();
+        if (failedReload.isPresent()) {
+            // The next call of pointAt reports the error.
+            loaded = Optional.empty();
+        }
+        return true;
+    }
+
+    @Override
+    public boolean hasOldConnections(Endpoint primary) throws IOException {
+        try (PgBouncerConsole console = PgBouncerConsole.open(socket)) {
+            for (Map<String, String> server : formerConnections(console, primary)) {
+                if (!mayLeadTo(server, primary)) {
+                    return true;
+                }
+            }
+            return false;
+        }
+    }
+
+    /** Compares the addresses, because the pool may have known the same server by another name, or as a local one. */
+    private static boolean mayLeadTo(Map<String, String> server, Endpoint primary) throws IOException {
+        String address = server.getOrDefault("addr", "");
+        return String.valueOf(primary.port()).equals(server.get("port"))
+                && (Set.of("unix", "127.0.0.1", "::1").contains(address)
+                        || !Collections.disjoint(
+                                List.of(InetAddress.getAllByName(primary.host())),
+                                List.of(InetAddress.getAllByName(address))));
     }
 
     /**

@@ -16,6 +16,9 @@ import picocli.CommandLine.Command;
 public final class PgBouncerCommand extends ParentCommand {
     @Override
     public List<Callable<Integer>> subcommands(Invocation invocation) {
-        return List.of(new PgBouncerSetupCommand(invocation), new AuthSqlCommand(invocation));
+        return List.of(
+                new PgBouncerSetupCommand(invocation),
+                new PgBouncerUseCommand(invocation),
+                new AuthSqlCommand(invocation));
     }
 }

@@ -3,9 +3,7 @@ package io.quorate.client.pool;
 import io.quorate.client.AccessFile;
 import io.quorate.client.Endpoint;
 import io.quorate.client.Outcome;
-import io.quorate.client.PrimaryWatch;
 import io.quorate.client.invocation.ExitCode;
-import io.quorate.client.invocation.FormatWait;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.UsageException;
 import io.quorate.client.output.JsonText;
@@ -42,11 +40,7 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
     private static final int DEFAULT_PORT = 6432;
     private static final int OLDEST_VERSION = 18;
     private static final int PREPARED_STATEMENTS_VERSION = 21;
-    private static final Duration TIMEOUT = Duration.ofSeconds(15);
     private static final String AUTH_PASSWORD = "PGBOUNCER_AUTH_PASSWORD";
-    private static final String POOL_ROLE_UNSUPPORTED =
-            "a pool certificate requires Raft log format " + FormatWait.POOL_ROLE_FORMAT
-                    + ": upgrade and start all agents, and end any 'quorate-agent hold-format'. Until then, use a certificate from 'quorate-agent access NAME --renewable'";
 
     private final Invocation invocation;
 
@@ -78,6 +72,13 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
             description =
                     "Write all files to this directory and print the two commands to run, instead of starting services. This needs neither root nor systemd.")
     private @Nullable Path directory;
+
+    @Option(
+            names = "--other-access",
+            paramLabel = "FILE",
+            description =
+                    "Pool certificate of the standby cluster, so that the pool follows a site switchover. Later runs keep that cluster.")
+    private @Nullable Path otherAccess;
 
     PgBouncerSetupCommand(Invocation invocation) {
         this.invocation = invocation;
@@ -115,10 +116,14 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
             Optional<AccessFile> given = invocation.accessFile().filter(file -> !file.isFromAgent());
             Optional<PoolCertificate> certificate =
                     given.isPresent() ? Optional.of(PoolCertificate.of(given.get())) : Optional.empty();
-            Outcome<PrimaryNews> primary = findPrimary(
-                    host, certificate.filter(PoolCertificate::isPool).isPresent());
+            PoolClusters clusters = new PoolClusters(
+                    invocation,
+                    host.databases(),
+                    Optional.ofNullable(otherAccess).map(invocation::otherAccessFile));
+            Outcome<PrimaryNews> primary = clusters.findPrimary(
+                    certificate.filter(PoolCertificate::isPool).isPresent());
             if (primary instanceof Outcome.Done<PrimaryNews> found) {
-                setUp(host, program, settings, found.value(), certificate);
+                setUp(host, program, settings, found.value(), certificate, clusters);
             }
             return invocation.report(primary, done -> ExitCode.OK).number();
         } catch (IOException e) {
@@ -133,16 +138,23 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
         final String settings;
         final String users;
         final Optional<String> certificate;
+        final PoolClusters clusters;
 
-        Content(String settings, String users, Optional<String> certificate) {
+        Content(String settings, String users, Optional<String> certificate, PoolClusters clusters) {
             this.settings = settings;
             this.users = users;
             this.certificate = certificate;
+            this.clusters = clusters;
         }
     }
 
     private void setUp(
-            PoolHost host, String program, String settings, PrimaryNews news, Optional<PoolCertificate> given)
+            PoolHost host,
+            String program,
+            String settings,
+            PrimaryNews news,
+            Optional<PoolCertificate> given,
+            PoolClusters clusters)
             throws IOException, InterruptedException {
         Endpoint primary = Endpoint.parse(news.getPrimary().getPostgresAddress());
         String users = PoolFiles.read(host.users());
@@ -177,7 +189,8 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
             install(
                     host,
                     program,
-                    new Content(settings, PgBouncerConfig.withUser(users, kept.user, kept.password), certificate),
+                    new Content(
+                            settings, PgBouncerConfig.withUser(users, kept.user, kept.password), certificate, clusters),
                     primary,
                     login,
                     needsRestart);
@@ -248,32 +261,6 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
         return settings;
     }
 
-    /** Uses the controller's own call, which also shows that the agents accept the certificate for it. */
-    private Outcome<PrimaryNews> findPrimary(PoolHost host, boolean isPool) throws IOException, InterruptedException {
-        long end = System.nanoTime() + invocation.timeout(TIMEOUT).toNanos();
-        Optional<String> unsupported = Optional.empty();
-        try (PrimaryWatch watch = invocation.watchPrimary()) {
-            while (System.nanoTime() - end < 0 && watch.refusal().isEmpty()) {
-                for (PrimaryNews news : watch.next(Duration.ofMillis(100))) {
-                    // A new cluster needs a few seconds to switch to the latest format, so keep waiting.
-                    unsupported =
-                            Optional.of(POOL_ROLE_UNSUPPORTED).filter(why -> isPool && !news.getSupportsPoolRole());
-                    if (news.getPrimary().getFirstHand() && unsupported.isEmpty()) {
-                        host.requireSameCluster(news.getApiAddressesList());
-                        return new Outcome.Done<>(news);
-                    }
-                }
-            }
-            return unsupported
-                    .or(() -> watch.refusal()
-                            .map(why ->
-                                    isPool ? why + " (agents of earlier versions reject all pool certificates)" : why))
-                    .<Outcome<PrimaryNews>>map(Outcome.Refused::new)
-                    .orElseGet(() -> new Outcome.Unreached<>(
-                            "no agent reported that it is the primary: see 'clusterctl status'"));
-        }
-    }
-
     private void install(
             PoolHost host, String program, Content content, Endpoint primary, Login login, boolean needsRestart)
             throws IOException, InterruptedException {
@@ -287,6 +274,7 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
             files.write(Path.of(host.settings() + ".before-quorate"), before);
         }
         String access = installCertificate(host, content.certificate);
+        content.clusters.install(files);
         files.write(host.users(), content.users);
         files.write(host.databases(), databases);
         files.write(host.settings(), settings);
@@ -301,7 +289,8 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
                     Map.of("CLUSTERCTL_ACCESS", access, "CLUSTERCTL_ENDPOINTS", endpoints, "SETUP_OPTIONS", socket),
                     isNew || needsRestart,
                     login,
-                    pool);
+                    pool,
+                    content.clusters.agentsFile());
             printResult(pool, login, List.of());
         } else {
             host.tryPgBouncer(program, login, pool);

@@ -23,6 +23,12 @@ interface Pool {
      */
     boolean pointAt(Endpoint primary) throws IOException;
 
+    /** Makes the pool read its configuration again, unless this method has done so in the last seconds. Returns true if it did. */
+    boolean reloadAgain() throws IOException;
+
+    /** Returns true if a transaction runs on another server than the primary, whoever has changed the pool's target. */
+    boolean hasOldConnections(Endpoint primary) throws IOException;
+
     /** Closes the connections that are still stuck on a previous primary. Must not be called during a pause. */
     void closeOldConnections(Endpoint primary) throws IOException, InterruptedException;
 

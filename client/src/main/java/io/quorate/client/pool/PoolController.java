@@ -25,6 +25,10 @@ final class PoolController {
     private String address = "";
 
     private boolean mayHaveFormerConnections;
+    /** Whether the pool's target may have changed without this controller, for example before its start. */
+    private boolean mayHaveMissedChange = true;
+
+    private boolean needsReload;
     private Optional<Pause> pause = Optional.empty();
     /** The ID of the switchover whose pause exceeded the limit. The pool is not paused again for that switchover. */
     private long abandonedSwitchover;
@@ -56,6 +60,11 @@ final class PoolController {
     boolean isDraining() {
         return pause.filter(held -> held.switchover() != report.getAnswersSwitchover())
                 .isPresent();
+    }
+
+    /** Makes the next step reload a pool that does not use its file. Before version 1.25, a reload can fail silently. */
+    void requestReload() {
+        needsReload = true;
     }
 
     /**
@@ -131,10 +140,19 @@ final class PoolController {
         }
         if (requestedSwitchover != 0 && requestedSwitchover != abandonedSwitchover) {
             pauseFor(requestedSwitchover);
-        } else if (mayHaveFormerConnections) {
-            pool.closeOldConnections(Endpoint.parse(primary.getPostgresAddress()));
-            mayHaveFormerConnections = false;
+        } else {
+            leaveFormerPrimary(Endpoint.parse(primary.getPostgresAddress()));
         }
+    }
+
+    private void leaveFormerPrimary(Endpoint primary) throws IOException, InterruptedException {
+        mayHaveMissedChange |= needsReload && pool.reloadAgain();
+        needsReload = false;
+        if (mayHaveFormerConnections || (mayHaveMissedChange && pool.hasOldConnections(primary))) {
+            pool.closeOldConnections(primary);
+        }
+        mayHaveFormerConnections = false;
+        mayHaveMissedChange = false;
     }
 
     private void point(WritableNode primary) throws IOException {
@@ -154,7 +172,7 @@ final class PoolController {
         }
         if (isDraining() && pool.isDrained(DRAIN_WAIT)) {
             report = PoolReport.newBuilder().setAnswersSwitchover(switchover).build();
-            log.accept("paused PgBouncer for switchover " + switchover);
+            log.accept("paused PgBouncer for " + describe(switchover));
         }
     }
 
@@ -164,8 +182,8 @@ final class PoolController {
             String why = "the pause timed out after " + maxPause.toMillis() + " ms";
             report = failureReport(abandonedSwitchover, why);
             resume();
-            log.accept("switchover " + abandonedSwitchover
-                    + " did not produce a primary in time: the pool is no longer paused");
+            log.accept(
+                    describe(abandonedSwitchover) + " did not produce a primary in time: the pool is no longer paused");
         }
     }
 
@@ -205,6 +223,10 @@ final class PoolController {
                 .setAnswersSwitchover(switchover)
                 .setTrouble(why)
                 .build();
+    }
+
+    private static String describe(long switchover) {
+        return switchover < 0 ? "the demotion of the cluster" : "switchover " + switchover;
     }
 
     private Duration lasted(Pause held) {

@@ -1,19 +1,22 @@
 package io.quorate.client.pool;
 
-import io.quorate.client.PrimaryWatch;
+import io.quorate.common.PoolState;
 import io.quorate.common.status.PoolConditions;
 import io.quorate.proto.v1.PoolReport;
-import io.quorate.proto.v1.PrimaryNews;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * Receives updates from the agents, controls one PgBouncer accordingly, and reports to the agents when it is paused
@@ -25,7 +28,7 @@ public final class PoolFollower {
     private final PoolReport self;
     private final PoolController controller;
     private final PoolProbe probe;
-    private final LatestPrimary latest = new LatestPrimary(System::nanoTime);
+    private final DatabasesFile file;
     private final Consumer<String> log;
 
     /**
@@ -42,6 +45,7 @@ public final class PoolFollower {
                 .build();
         this.controller = new PoolController(new PgBouncer(socket, file, log), limits.pause(), System::nanoTime, log);
         this.probe = new PoolProbe(socket);
+        this.file = file;
         this.log = log;
     }
 
@@ -56,11 +60,14 @@ public final class PoolFollower {
     /**
      * Runs until it is asked to stop, or until PgBouncer or every agent refuses it. The pool is resumed in every case.
      *
-     * @param listener also receives every update
      * @return the reason for the refusal; empty if it was asked to stop
      */
-    public Optional<String> run(PrimaryWatch agents, Consumer<PrimaryNews> listener, BooleanSupplier shouldStop)
-            throws InterruptedException {
+    Optional<String> run(List<WatchedCluster> clusters, BooleanSupplier shouldStop)
+            throws IOException, InterruptedException {
+        ClusterChoice choice = new ClusterChoice(
+                clusters.stream().collect(Collectors.toMap(each -> each.name, each -> each.latest)), file, log);
+        PoolReport identity =
+                self.toBuilder().setHasOtherCluster(clusters.size() > 1).build();
         ExecutorService checks = Executors.newSingleThreadExecutor(task -> {
             Thread thread = new Thread(task, "pool-check");
             thread.setDaemon(true);
@@ -69,23 +76,45 @@ public final class PoolFollower {
         PoolMonitor monitor = new PoolMonitor(
                 target -> CompletableFuture.supplyAsync(() -> probe.check(target), checks), System::nanoTime, log);
         try {
-            while (!shouldStop.getAsBoolean() && agents.refusal().isEmpty()) {
-                controller.step(latest.get());
-                Optional<PoolProbe.Target> target = latest.confirmed().flatMap(controller::target);
-                agents.report(self.toBuilder()
-                        .mergeFrom(controller.report())
-                        .setCondition(PoolConditions.toProto(monitor.step(target)))
+            PoolState state = PoolState.UNKNOWN;
+            while (!shouldStop.getAsBoolean()) {
+                if (clusters.stream().allMatch(each -> each.agents.refusal().isPresent())) {
+                    return clusters.get(0).agents.refusal();
+                }
+                Optional<LatestPrimary> used = choice.step(state == PoolState.OK && !controller.isFailing());
+                if (state == PoolState.NOT_FOLLOWING) {
+                    controller.requestReload();
+                }
+                controller.step(used.flatMap(LatestPrimary::get));
+                Optional<PoolProbe.Target> target =
+                        used.flatMap(LatestPrimary::confirmed).flatMap(controller::target);
+                state = monitor.step(target);
+                PoolReport report = controller.report().toBuilder()
+                        .setCondition(PoolConditions.toProto(state))
                         .setEpoch(target.map(PoolProbe.Target::epoch).orElse(0L))
-                        .build());
-                boolean isUrgent = controller.isDraining() && !controller.isFailing();
-                agents.next(isUrgent ? Duration.ZERO : POLL_INTERVAL).forEach(listener.andThen(latest::update));
+                        .build();
+                clusters.forEach(each ->
+                        each.report(identity, used.filter(each.latest::equals).map(same -> report)));
+                receive(clusters, used);
             }
-            return agents.refusal();
+            return Optional.empty();
         } catch (ConsoleRefusal e) {
             return Optional.of(String.valueOf(e.getMessage()));
         } finally {
             checks.shutdown();
             resumeOnExit();
+        }
+    }
+
+    /** Collects the updates of all clusters, and waits only for the one from which the next change is expected. */
+    private void receive(List<WatchedCluster> clusters, Optional<LatestPrimary> used) throws InterruptedException {
+        boolean isUrgent = controller.isDraining() && !controller.isFailing();
+        WatchedCluster awaited = Collections.min(
+                clusters,
+                Comparator.comparing((WatchedCluster each) -> each.latest.isFollowing())
+                        .thenComparing(each -> !used.equals(Optional.of(each.latest))));
+        for (WatchedCluster cluster : clusters) {
+            cluster.receive(cluster.equals(awaited) && !isUrgent ? POLL_INTERVAL : Duration.ZERO);
         }
     }
 

@@ -8,7 +8,6 @@ import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -24,22 +23,37 @@ import java.util.stream.Stream;
 record PoolHost(boolean usesServices, Path configuration, Path state, Path sockets, PoolFiles files) {
     private static final Path ENVIRONMENT = Path.of("/etc/default/quorate-pgbouncer");
     private static final String CONTROLLER = "quorate-pgbouncer";
+    static final Path STATE = Path.of("/var/lib", CONTROLLER);
     private static final Duration PROGRAM_TIMEOUT = Duration.ofMinutes(2);
     private static final Duration CONTROLLER_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration START_TIMEOUT = Duration.ofSeconds(10);
 
-    static PoolHost services() throws IOException {
+    static PoolHost services() throws IOException, InterruptedException {
         if (!isRoot() || !Files.isDirectory(Path.of("/run/systemd/system"))) {
             throw new IOException(
                     "only root on a host with systemd can set up the services: use sudo, or choose a directory of your own with --directory");
         }
+        requireServiceUser(run("systemctl", "show", "--property=User", "pgbouncer"));
         return new PoolHost(
                 true,
                 Path.of("/etc/pgbouncer"),
-                Path.of("/var/lib", CONTROLLER),
+                STATE,
                 Path.of("/run/postgresql"),
                 new PoolFiles(Optional.of(
                         FileSystems.getDefault().getUserPrincipalLookupService().lookupPrincipalByName("postgres"))));
+    }
+
+    /** Fails if PgBouncer's unit names a user who could neither read the files nor accept the controller's login. */
+    static void requireServiceUser(String properties) throws IOException {
+        Optional<String> other = properties
+                .lines()
+                .filter(line -> line.matches("User=(?!postgres$).+"))
+                .findFirst();
+        if (other.isPresent()) {
+            throw new IOException(
+                    "the service pgbouncer has " + other.get()
+                            + ", but its files and its controller belong to postgres: set User=postgres and Group=postgres with 'systemctl edit pgbouncer', or run this command as PgBouncer's user with --directory");
+        }
     }
 
     static PoolHost in(Path directory) throws IOException {
@@ -74,17 +88,6 @@ record PoolHost(boolean usesServices, Path configuration, Path state, Path socke
         return sockets.resolve(".s.PGSQL." + port);
     }
 
-    /** Fails if the controller has followed a cluster that has none of these agents, because its clients would move. */
-    void requireSameCluster(List<String> agents) throws IOException {
-        Path file = KnownAgents.beside(databases());
-        Optional<String> known = PoolFiles.read(file).lines().skip(1).findFirst();
-        if (known.isPresent() && Stream.of(known.get().split(",", -1)).noneMatch(agents::contains)) {
-            throw new IOException("this PgBouncer serves the cluster with the agents " + known.get()
-                    + ": use --directory and --port for a second pool, or delete " + file
-                    + " to move its clients to this cluster");
-        }
-    }
-
     /** Finds PgBouncer, also in /usr/sbin, which is not on the PATH of ordinary users. */
     static String findPgBouncer(String path) throws IOException {
         return Stream.of((path + ":/usr/sbin").split(":", -1))
@@ -99,8 +102,9 @@ record PoolHost(boolean usesServices, Path configuration, Path state, Path socke
      * Enables and starts both services, and tests a login.
      *
      * @param needsRestart true if a reload would not apply the changes
+     * @param agents the file in which the controller stores the agents of the cluster that it uses
      */
-    void startServices(Map<String, String> variables, boolean needsRestart, Login login, Endpoint pool)
+    void startServices(Map<String, String> variables, boolean needsRestart, Login login, Endpoint pool, Path agents)
             throws IOException, InterruptedException {
         String environment = PoolFiles.read(ENVIRONMENT);
         for (Map.Entry<String, String> variable : new TreeMap<>(variables).entrySet()) {
@@ -114,13 +118,12 @@ record PoolHost(boolean usesServices, Path configuration, Path state, Path socke
                 "[Service]\nRestart=on-failure\n");
         run("systemctl", "enable", "pgbouncer", CONTROLLER);
         run("systemctl", needsRestart ? "restart" : "reload-or-restart", "pgbouncer");
-        restartController();
+        restartController(agents);
         login.test(pool, START_TIMEOUT);
     }
 
     /** Waits until the controller has stored the agents' addresses, which shows that it has reached the primary's agent. */
-    private void restartController() throws IOException, InterruptedException {
-        Path agents = KnownAgents.beside(databases());
+    private void restartController(Path agents) throws IOException, InterruptedException {
         run("systemctl", "stop", CONTROLLER);
         Files.deleteIfExists(agents);
         run("systemctl", "start", CONTROLLER);

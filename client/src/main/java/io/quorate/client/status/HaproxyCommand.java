@@ -1,5 +1,6 @@
 package io.quorate.client.status;
 
+import io.quorate.client.AccessFile;
 import io.quorate.client.ClusterClient;
 import io.quorate.client.Endpoint;
 import io.quorate.client.invocation.ExitCode;
@@ -7,9 +8,12 @@ import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.UsageException;
 import io.quorate.client.output.JsonText;
 import io.quorate.proto.v1.ClusterStatus;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -59,6 +63,13 @@ public final class HaproxyCommand implements Callable<Integer> {
                     "Whether HAProxy follows the host names in DNS. Default: auto, for the names that this host finds there.")
     private String dns = "auto";
 
+    @Option(
+            names = "--other-access",
+            paramLabel = "FILE",
+            description =
+                    "Viewer certificate of a second cluster. HAProxy then uses the cluster that its variable QUORATE_CLUSTER names.")
+    private @Nullable Path otherAccess;
+
     public HaproxyCommand(Invocation invocation) {
         this.invocation = invocation;
     }
@@ -76,9 +87,16 @@ public final class HaproxyCommand implements Callable<Integer> {
         if (!dns.matches("auto|on|off")) {
             throw new UsageException("invalid value \"" + dns + "\" for --dns: expected auto, on or off");
         }
+        Optional<AccessFile> other = Optional.ofNullable(otherAccess).map(invocation::otherAccessFile);
         try (ClusterClient client = invocation.connect()) {
             return invocation
-                    .report(client.status(invocation.timeout(TIMEOUT)), this::printResult)
+                    .report(
+                            client.status(invocation.timeout(TIMEOUT)),
+                            status -> generate(
+                                    status,
+                                    text -> other.isPresent()
+                                            ? addOther(status.getCluster(), text, other.get())
+                                            : print(text)))
                     .number();
         }
     }
@@ -91,7 +109,20 @@ public final class HaproxyCommand implements Callable<Integer> {
         }
     }
 
-    private ExitCode printResult(ClusterStatus status) {
+    private ExitCode addOther(String first, String firstText, AccessFile other) {
+        try (ClusterClient client = new ClusterClient(other.endpoints(), other.credentials())) {
+            return invocation.report(
+                    client.status(invocation.timeout(TIMEOUT)),
+                    status -> generate(
+                            status,
+                            text -> print(HaproxyText.either(first, firstText, other.nameBeside(first), text))));
+        } catch (IOException e) {
+            throw new UsageException("--other-access: " + e.getMessage());
+        }
+    }
+
+    /** Passes the configuration for one cluster to {@code next}, unless HAProxy could not use that cluster. */
+    private ExitCode generate(ClusterStatus status, Function<String, ExitCode> next) {
         if (!UriCommand.knowsNodes(status, invocation)) {
             return ExitCode.NO_QUORUM;
         }
@@ -117,8 +148,11 @@ public final class HaproxyCommand implements Callable<Integer> {
                     "clusterctl: warning: HAProxy will resolve " + String.join(", ", haproxy.fixedNames())
                             + " only at its start, because it can follow only the PostgreSQL hosts that are found in DNS: reload it when these addresses change");
         }
-        String text =
-                haproxy.text(primary, standbys, new HaproxyText.Reads(Optional.ofNullable(maxLag), fallsBackToPrimary));
+        return next.apply(haproxy.text(
+                primary, standbys, new HaproxyText.Reads(Optional.ofNullable(maxLag), fallsBackToPrimary)));
+    }
+
+    private ExitCode print(String text) {
         invocation.result(
                 () -> JsonText.of(json -> json.object(fields -> fields.field("configuration", text))), () -> text);
         return ExitCode.OK;

@@ -161,6 +161,24 @@ final class HaproxyText {
                 names.values().stream().anyMatch(HaproxyHost::isFollowed) ? RESOLVERS : "");
     }
 
+    /**
+     * Combines the configurations of two clusters, of which HAProxy loads the one that its environment names. HAProxy cannot
+     * store a choice itself, and only a restart ends the sessions of all its processes on the other cluster.
+     */
+    static String either(String first, String firstText, String second, String secondText) {
+        return """
+                # HAProxy uses only the cluster that QUORATE_CLUSTER names. To choose one, run this command; a reload is not enough:
+                #   echo QUORATE_CLUSTER=%1$s >>/etc/default/haproxy && systemctl restart haproxy
+                .if streq("$QUORATE_CLUSTER",%1$s)
+                %2$s
+                .elif streq("$QUORATE_CLUSTER",%3$s)
+                %4$s
+                .else
+                .alert "set QUORATE_CLUSTER to %1$s or %3$s in /etc/default/haproxy, and restart HAProxy"
+                .endif
+                """.formatted(first, firstText, second, secondText);
+    }
+
     /** Returns the rules that apply while every standby is down or drained. Only {@code use-server} reaches a drained server. */
     private String fallbacks(Reads reads) {
         String toPrimary = "    use_backend primary if " + NO_CURRENT_STANDBY;

@@ -79,4 +79,11 @@ class PgBouncerConfigTest {
         assertThat(AuthQuery.user("[pgbouncer]\nauth_user = own\n")).isEmpty();
         assertThatThrownBy(() -> AuthQuery.enable(settings, "blog_auth")).hasMessageContaining("another auth_user");
     }
+
+    @Test
+    void a_service_of_another_user_is_refused() throws IOException {
+        PoolHost.requireServiceUser("Warning: the unit file changed on disk\nUser=postgres");
+        PoolHost.requireServiceUser("User=");
+        assertThatThrownBy(() -> PoolHost.requireServiceUser("User=pgbouncer")).hasMessageContaining("systemctl edit");
+    }
 }

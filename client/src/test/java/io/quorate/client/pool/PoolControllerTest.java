@@ -138,6 +138,22 @@ class PoolControllerTest {
         assertThat(latest.confirmed().flatMap(steering::target)).isPresent();
     }
 
+    @Test
+    void a_new_controller_closes_the_connections_that_a_missed_failover_has_left() throws Exception {
+        pool.hasOldConnections = true;
+        new PoolController(pool, MAX_PAUSE, () -> now, messages::add).step(latest.get());
+        assertThat(operations).containsExactly("take over", "end former");
+    }
+
+    @Test
+    void a_pool_that_ignores_its_file_is_reloaded() throws Exception {
+        pool.hasOldConnections = true;
+        steering.requestReload();
+        step();
+        step();
+        assertThat(operations).containsExactly("reload", "end former");
+    }
+
     private static WritableNode.Builder primary(String node, long epoch) {
         return WritableNode.newBuilder()
                 .setNode(node)
@@ -167,6 +183,7 @@ class PoolControllerTest {
     private final class RecordingPool implements Pool {
         boolean isDrained = true;
         boolean isDown;
+        boolean hasOldConnections;
         private String host = "";
 
         @Override
@@ -182,6 +199,17 @@ class PoolControllerTest {
             note("point " + primary.host());
             host = primary.host();
             return true;
+        }
+
+        @Override
+        public boolean reloadAgain() throws IOException {
+            note("reload");
+            return true;
+        }
+
+        @Override
+        public boolean hasOldConnections(Endpoint primary) {
+            return hasOldConnections;
         }
 
         @Override

@@ -21,8 +21,8 @@ import java.util.stream.Collectors;
  * method returns the address of its route. Closing stops the programs.
  */
 final class Routes implements AutoCloseable {
-    private final Path programs = ExternalProgram.fromDebian13("routes").resolve("bin");
-    private final Path folder = Files.createTempDirectory("quorate");
+    final Path programs = ExternalProgram.fromDebian13("routes").resolve("bin");
+    final Path folder = Files.createTempDirectory("quorate");
     private final Deque<ExternalProgram> started = new ArrayDeque<>();
     private final Runnable onExit = this::stop;
 
@@ -112,8 +112,9 @@ final class Routes implements AutoCloseable {
         return cluster.network.spareAddress() + ":" + NetworkedCluster.POSTGRES;
     }
 
-    private void start(List<String> command, Map<String, String> environment) throws IOException {
+    ExternalProgram start(List<String> command, Map<String, String> environment) throws IOException {
         started.push(ExternalProgram.start(command, environment, ServerAccount.newDirectory(folder)));
+        return started.element();
     }
 
     String describe() {
