@@ -67,7 +67,7 @@ public record AwaitedState(String text, Kind kind, Optional<String> subject) {
 
     /**
      * Returns the reason why this cluster can never reach the state. Returns empty if it can, or if no majority has
-     * confirmed the member list.
+     * confirmed the member list. That list is empty while the agents create the cluster.
      */
     public Optional<String> validationError(ClusterStatus status) {
         if (kind == Kind.READY_TO_ADOPT && status.getSystemIdentifier() != 0) {
@@ -75,7 +75,7 @@ public record AwaitedState(String text, Kind kind, Optional<String> subject) {
                     + " already has its data, so there is no server to adopt: do not stop PostgreSQL");
         }
         boolean namesNode = subject.isPresent() && kind != Kind.EPOCH;
-        if (!namesNode || status.getSource() != StatusSource.STATUS_SOURCE_QUORUM) {
+        if (!namesNode || status.getMembersCount() == 0 || status.getSource() != StatusSource.STATUS_SOURCE_QUORUM) {
             return Optional.empty();
         }
         List<String> nodes = status.getMembersList().stream()

@@ -164,6 +164,9 @@ public final class UnmetConditions {
     }
 
     private Stream<String> streaming(Optional<String> node) {
+        if (members.isEmpty()) {
+            return Stream.of("the cluster has not been created yet");
+        }
         if (node.isPresent() && node.get().equals(status.getPrimary())) {
             return Stream.of(node.get() + " is primary");
         }

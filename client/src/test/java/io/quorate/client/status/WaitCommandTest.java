@@ -16,6 +16,7 @@ import io.quorate.common.status.ProblemList;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.DataDirectory;
 import io.quorate.proto.v1.MemberStatus;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -206,5 +207,18 @@ class WaitCommandTest {
                 .contains("--for: 'primary=n9' does not name a data node", "expected one of n1, n2, n3");
         assertThat(result.out()).isEmpty();
         assertThat(result.status()).isEqualTo(ExitCode.USAGE.number());
+    }
+
+    @Test
+    void waits_for_standbys_while_the_cluster_has_no_members_yet() {
+        for (String state : List.of("streaming=n2", "streaming")) {
+            ClusterctlRunner.Result result = withStatuses(
+                            Statuses.healthy().clearMembers(),
+                            Statuses.healthy().setEpoch(4))
+                    .run("wait", "--for", state, "-o", "json");
+
+            assertThat(result.status()).as(result.err()).isZero();
+            assertThat(result.out()).contains("\"epoch\": 4");
+        }
     }
 }
