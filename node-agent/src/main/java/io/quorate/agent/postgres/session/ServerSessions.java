@@ -42,6 +42,9 @@ public final class ServerSessions {
      */
     private static final String TEMPLATE = "template1";
 
+    /** The SQLSTATE classes "insufficient resources" and "operator intervention". */
+    private static final String BUSY_OR_STOPPING = "(53|57)...";
+
     private static final String REPLICATION_TOPIC = "replication connection";
 
     private final NodeId node;
@@ -272,7 +275,7 @@ public final class ServerSessions {
      *
      * @param self the address at which this node reaches itself
      * @return the reason why TLS fails, or an empty string if it works
-     * @throws SQLException if a connection without TLS fails too, so that nothing can be concluded about TLS
+     * @throws SQLException if a connection without TLS fails too, or if the server is slow, full or stopping, so that nothing can be concluded about TLS
      */
     public String tlsFailure(Upstream self, String password, Deadline deadline) throws SQLException {
         try (ServerSession encrypted = openUpstream(self.withTls(true), password, deadline)) {
@@ -286,6 +289,12 @@ public final class ServerSessions {
         try (ServerSession encrypted = openUpstream(self.withTls(true), password, deadline)) {
             return encrypted.isClosed() ? "the session was closed" : "";
         } catch (SQLException e) {
+            // The driver's login timeout has no cause or SQLSTATE of its own, but it never precedes the deadline.
+            if (deadline.hasPassed()
+                    || ServerSession.isTimeout(e)
+                    || String.valueOf(e.getSQLState()).matches(BUSY_OR_STOPPING)) {
+                throw e;
+            }
             return String.valueOf(e.getMessage());
         }
     }

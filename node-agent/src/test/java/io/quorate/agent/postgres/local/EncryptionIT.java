@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileOwner;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -275,5 +277,23 @@ class EncryptionIT {
 
     private List<String> problems(Map<String, String> parameters) throws Exception {
         return a.nodeSettings().problems(new PostgresSettings(parameters, List.of(), List.of()), LIMIT);
+    }
+
+    @Tag("slow")
+    @Test
+    void a_timeout_says_nothing_about_tls() throws IOException {
+        // These bytes suffice for the login without TLS, but not for the handshake after it.
+        try (StallingRelay relay = new StallingRelay(a.settings().port(), 1200)) {
+            relay.dropNextConnection();
+
+            assertThatThrownBy(() -> a.server()
+                            .context()
+                            .sessions()
+                            .tlsFailure(
+                                    a.asUpstreamAt(relay.port()),
+                                    TestServers.REPLICATION_PASSWORD,
+                                    Deadline.in(Duration.ofSeconds(4))))
+                    .isInstanceOf(SQLException.class);
+        }
     }
 }
