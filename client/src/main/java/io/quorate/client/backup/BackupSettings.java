@@ -8,6 +8,7 @@ import io.quorate.client.settings.SettingsDraft;
 import io.quorate.proto.v1.SettingsVersion;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -23,6 +24,9 @@ public record BackupSettings(SettingsDraft settings) {
     public static final String FROM_STANDBY = "backup.from_standby";
     /** Names the stanza of a former source that the cluster may write to. A request for it applies to the resulting stanza. */
     static final String TAKE_OVER = "backup.take_over";
+
+    static final String RESTORE_COMMAND = "standby.restore_command";
+
     /** The prefix of the dump settings. Dumps need no other settings. */
     public static final String DUMPS = "dump.";
 
@@ -96,6 +100,18 @@ public record BackupSettings(SettingsDraft settings) {
             throw new IllegalArgumentException("--directory is missing: expected the directory for the dumps");
         }
         return draft(changed);
+    }
+
+    /** Returns true if standbys fetch WAL with the operator's command, which takes precedence over the repository. */
+    boolean hasOwnRestoreCommand() {
+        return !settings.parameters().getOrDefault(RESTORE_COMMAND, "off").equalsIgnoreCase("off");
+    }
+
+    /** Returns the changed settings without the operator's restore command if its archive no longer receives WAL. */
+    SettingsDraft withoutStaleRestoreCommand(SettingsDraft changed) {
+        boolean isArchiveKept = Objects.equals(
+                settings.parameters().get(ARCHIVE_COMMAND), changed.parameters().get(ARCHIVE_COMMAND));
+        return hasOwnRestoreCommand() && !isArchiveKept ? changed.without(RESTORE_COMMAND) : changed;
     }
 
     public SettingsDraft withoutDumps() {

@@ -6,6 +6,7 @@ import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.Requester;
 import io.quorate.client.settings.SettingsChange;
+import io.quorate.client.settings.SettingsDraft;
 import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.GetBackupsReply;
@@ -150,7 +151,7 @@ public final class BackupSetupCommand implements Callable<Integer> {
                     + SourceStatus.whyNoPrimary(status, "there is no primary that could create the stanza"));
             return ExitCode.REFUSED;
         }
-        ExitCode result = change(client, status.getCluster());
+        ExitCode result = change(client, status);
         if (result == ExitCode.OK && isApplied && createsStanza) {
             result = createStanza(client, status);
         }
@@ -209,7 +210,7 @@ public final class BackupSetupCommand implements Callable<Integer> {
         }
     }
 
-    private ExitCode change(ClusterClient client, String cluster) {
+    private ExitCode change(ClusterClient client, ClusterStatus status) {
         Map<String, String> changes = new TreeMap<>();
         putIfGiven(changes, BackupSettings.REPOSITORY, repository);
         putIfGiven(changes, BackupSettings.STANZA, stanza);
@@ -225,8 +226,25 @@ public final class BackupSetupCommand implements Callable<Integer> {
         putIfGiven(changes, BackupSettings.TAKE_OVER, takesOver ? "" : null);
         return new SettingsChange(invocation, spec.commandLine(), options).run(client, kept -> {
             BackupSettings settings = BackupSettings.of(kept.last());
-            return isOff ? settings.off() : settings.with(changes, cluster);
+            return isOff ? settings.off() : enabled(settings, changes, status);
         });
+    }
+
+    private SettingsDraft enabled(BackupSettings before, Map<String, String> changes, ClusterStatus status) {
+        SettingsDraft changed = before.with(changes, status.getCluster());
+        // In a standby cluster, the restore command reads the archive of the source.
+        boolean isFollowing = SourceStatus.isFollowing(status);
+        SettingsDraft after = isFollowing ? changed : before.withoutStaleRestoreCommand(changed);
+        String name = BackupSettings.RESTORE_COMMAND;
+        if (new BackupSettings(after).hasOwnRestoreCommand()) {
+            invocation.progress("clusterctl: standbys fetch WAL with " + name
+                    + "; to use the repository instead, run 'clusterctl settings set --reset " + name + "'"
+                    + (isFollowing ? " after the promotion" : ""));
+        } else if (before.hasOwnRestoreCommand()) {
+            invocation.progress(
+                    "clusterctl: this change resets " + name + ", so that standbys fetch WAL from the repository");
+        }
+        return after;
     }
 
     static void putIfGiven(Map<String, String> changes, String name, @Nullable String value) {

@@ -118,4 +118,17 @@ class BackupSettingsTest {
                 .contains("--config=/etc/s3.conf")
                 .doesNotContain("--repo1-path");
     }
+
+    @Test
+    void the_restore_command_is_reset_with_the_archive_command_that_fed_it() {
+        SettingsDraft own = enabled().with("standby.restore_command=cp /old/%f %p");
+        SettingsDraft off = enabled().with("standby.restore_command=OFF");
+        String old = "archive_command=cp %p /old/%f";
+
+        assertThat(new BackupSettings(own.with(old)).withoutStaleRestoreCommand(own))
+                .isEqualTo(enabled());
+        assertThat(new BackupSettings(own).withoutStaleRestoreCommand(own)).isEqualTo(own);
+        assertThat(new BackupSettings(off.with(old)).withoutStaleRestoreCommand(off))
+                .isEqualTo(off);
+    }
 }
