@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.Context;
 import io.grpc.Status;
+import io.quorate.agent.decision.operator.SwitchoverPostconditions;
 import io.quorate.agent.decision.operator.TestCluster;
 import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.consensus.command.ClusterCommand;
@@ -120,7 +121,7 @@ final class SwitchoverStreamTest {
     }
 
     @Test
-    void a_failover_is_reported_until_the_promotion() {
+    void a_failover_is_reported_until_the_new_primary_accepts_connections() {
         agent.setCluster(cluster.withoutHolder(false));
         agent.callLater()
                 .failover(
@@ -132,7 +133,17 @@ final class SwitchoverStreamTest {
         awaitPhase("accepted");
 
         Switchover failover = new Switchover(1, Switchover.Kind.FAILOVER, Optional.empty(), B, "anna");
-        agent.setCluster(cluster.lease(B, 8).promoted(B, 8, 6).ended(failover, true, "node-b is primary in epoch 8"));
+        agent.setCluster(cluster.lease(B, 8)
+                .promoted(B, 8, 6)
+                .reports(StatusBuilder.primary("node-b").refusesClients())
+                .ended(failover, true, "node-b is primary in epoch 8"));
+        awaitPhase("promoted");
+        assertThat(SwitchoverPostconditions.of(failover, cluster.view()).missing(cluster.view()))
+                .singleElement()
+                .asString()
+                .startsWith("node-b does not accept connections yet");
+        assertThat(progress.isCompleted).isFalse();
+        agent.setCluster(cluster.reports(StatusBuilder.primary("node-b")));
         awaitCompleted();
 
         assertThat(progress.phases()).contains("granted", "promoted").endsWith("finished");

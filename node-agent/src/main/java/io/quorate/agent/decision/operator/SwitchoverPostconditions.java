@@ -15,7 +15,7 @@ import java.util.TreeSet;
 
 /**
  * The conditions that must hold after a switchover, in addition to the change of primary: the new primary accepts
- * connections, and the old primary and its standbys stream from the new one. A failover gives no such guarantee.
+ * connections, and the old primary and its standbys stream from the new one. A failover does not wait for the standbys.
  *
  * @param standbys the nodes that must stream from the new primary
  */
@@ -43,18 +43,17 @@ public record SwitchoverPostconditions(Set<NodeId> standbys) {
 
     /** Returns one sentence for each condition that does not hold yet, or an empty list if all hold. */
     public List<String> missing(ClusterView now) {
-        if (standbys.isEmpty()) {
-            return List.of();
-        }
         Optional<NodeId> primary = now.primary();
         if (primary.isEmpty()) {
             return List.of("the new primary is not reporting its status");
         }
         List<String> missing = new ArrayList<>();
         now.fresh(primary.get())
-                .flatMap(NodeStatus::admitsClients)
-                .filter(admits -> !admits)
-                .ifPresent(admits -> missing.add(primary.get() + " does not accept connections yet"));
+                // The earliest agents do not report this, and accept clients as soon as the epoch is established.
+                .filter(status ->
+                        !status.admitsClients().orElse(now.state().established().isPresent()))
+                .ifPresent(status ->
+                        missing.add(primary.get() + " does not accept connections yet" + whyClosed(now, status)));
         new TreeSet<>(standbys)
                 .stream()
                         .filter(node -> now.state().members().containsKey(node)
@@ -64,6 +63,16 @@ public record SwitchoverPostconditions(Set<NodeId> standbys) {
                         .map(node -> node + " is not streaming from " + primary.get() + ": " + why(now, node))
                         .forEach(missing::add);
         return missing;
+    }
+
+    private static String whyClosed(ClusterView now, NodeStatus primary) {
+        return primary.remarks()
+                .cause()
+                .map(cause -> ": " + cause.text())
+                .orElse(
+                        now.state().established().isPresent()
+                                ? ""
+                                : ": it waits for standbys to confirm its WAL (see 'clusterctl status')");
     }
 
     private static String why(ClusterView now, NodeId node) {
