@@ -90,6 +90,12 @@ public final class UriCommand implements Callable<Integer> {
         driver.flatMap(Driver::warning)
                 .ifPresent(warning ->
                         invocation.progress("clusterctl: " + (uri.isPresent() ? "warning: " : "") + warning));
+        if (driver.equals(Optional.of(Driver.NPGSQL))
+                && ConnectionUri.hosts(status).size() > 1) {
+            invocation.progress(
+                    "clusterctl: warning: NpgsqlDataSourceBuilder of Npgsql 7 to 9 rejects Target Session Attributes: remove it from the string, and call BuildMultiHost().WithTargetSession(TargetSessionAttributes."
+                            + (isReadOnly ? "PreferStandby" : "Primary") + ")");
+        }
         if (driver.isEmpty() && invocation.shell().terminal().stdout()) {
             invocation.progress(
                     "clusterctl: hint: sessions with this string hang when the primary's host is lost: add --driver NAME");

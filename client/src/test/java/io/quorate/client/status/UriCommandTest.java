@@ -72,6 +72,8 @@ class UriCommandTest {
         assertThat(uri("--driver", "asyncpg").out()).endsWith("/?target_session_attrs=read-write\n");
         assertThat(uri("--driver", "npgsql", "--user", "a;\"b").out())
                 .startsWith("Host=" + HOSTS + ";Username=\"a;\"\"b\";Target Session Attributes=primary;");
+        assertThat(uri("--driver", "npgsql").err())
+                .contains("BuildMultiHost().WithTargetSession(TargetSessionAttributes.Primary)");
     }
 
     @Test
