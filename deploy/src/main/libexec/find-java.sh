@@ -23,17 +23,32 @@ read_java_version() {
     else
         java_version=$("$java" -version 2>&1 | sed -n 's/^[a-z]* version "\([^"]*\)".*/\1/p' | head -n 1)
     fi
+    java_major=${java_version%%[!0-9]*}
 }
+
+# Prints the first installed Java that is recent enough. The jre-* links come first, because an RPM update does not rename them.
+installed_java() (
+    set +f
+    for java in /usr/lib/jvm/jre-*/bin/java /usr/lib/jvm/*/bin/java; do
+        if [ -x "$java" ] && read_java_version && [ "${java_major:-0}" -ge "$oldest_java" ]; then
+            echo "$java"
+            return
+        fi
+    done
+    return 1
+)
 
 if [ -n "${JAVA_HOME:-}" ]; then
     java=$JAVA_HOME/bin/java
     [ -x "$java" ] || refuse "invalid value \"$JAVA_HOME\" for JAVA_HOME: expected the home directory of Java $oldest_java or later, but it has no bin/java"
-else
-    java=$(command -v java) || refuse "could not find java on PATH, and JAVA_HOME is not set; Java $oldest_java or later is required"
+    read_java_version
+elif ! { java=$(command -v java) && read_java_version && [ "${java_major:-0}" -ge "$oldest_java" ]; }; then
+    # Installing a package's Java does not always make it the default.
+    java=$(installed_java || command -v java) ||
+        refuse "could not find java on PATH or in /usr/lib/jvm, and JAVA_HOME is not set; Java $oldest_java or later is required"
+    read_java_version
 fi
 
-read_java_version
-java_major=${java_version%%[!0-9]*}
 [ -n "$java_major" ] || refuse "could not determine the version of '$java'; Java $oldest_java or later is required"
 [ "$java_major" -ge "$oldest_java" ] || refuse "'$java' is version $java_version; Java $oldest_java or later is required"
 

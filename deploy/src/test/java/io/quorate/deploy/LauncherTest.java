@@ -321,6 +321,19 @@ class LauncherTest {
     }
 
     @Test
+    void an_installed_java_replaces_a_default_that_is_too_old() throws IOException {
+        Path finder = home.resolve("libexec/find-java.sh");
+        Files.writeString(finder, Files.readString(finder).replace("/usr/lib/jvm", folder.toString()));
+        environment.put("PATH", java("11.0.2") + "/bin:/usr/bin:/bin");
+        assertThat(start("clusterctl").output()).contains("is version 11.0.2; Java 17 or later is required");
+
+        java("25.0.3");
+        assertThat(start("clusterctl", "*").output().lines())
+                .contains("-Djdk.lang.Process.launchMechanism=FORK")
+                .endsWith("*");
+    }
+
+    @Test
     void rejects_a_java_home_without_java_and_names_it() {
         environment.put("JAVA_HOME", "/nowhere");
         CommandRun run = start("clusterctl");
