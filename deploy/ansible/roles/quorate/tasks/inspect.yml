@@ -42,8 +42,16 @@
         path: "{{ quorate_config.state_directory | default('/var/lib/quorate/state') }}/{{ item }}"
         get_mime: false
         get_attributes: false
-      loop: [initialised, founding]
+      loop: [initialised, founding, recovery-order]
       register: quorate_markers
+
+    - name: Read the number of the node's last quorum recovery
+      ansible.builtin.command:
+        argv: [grep, --only-matching, --perl-regexp, '^# cluster .*, recovery \K[0-9]+', "{{ quorate_markers.results[2].stat.path }}"]
+      register: quorate_recovery
+      when: quorate_markers.results[2].stat.exists
+      changed_when: false
+      check_mode: false
 
 - name: Record the node for the other hosts
   ansible.builtin.set_fact:
@@ -52,8 +60,19 @@
       name: "{{ quorate_node | string }}"
       argument: "{{ quorate_node }}={{ quorate_address }}"
       witness: "{{ quorate_witness | bool }}"
+      recovery: "{{ quorate_recovery.stdout | default('0') }}"
       state: >-
         {{ 'member' if quorate_markers.results[0].stat.exists
            else 'new' if not quorate_config_stat.stat.exists
            else 'prepared' if quorate_markers.results[1].stat.exists
            else 'lost' }}
+
+# Excluded nodes can form their old majority again. The state files show this even if no agent is running.
+- name: Refuse a node that a quorum recovery has excluded
+  ansible.builtin.fail:
+    msg: >-
+      no agent was started, because {{ quorate_node }} did not take part in the cluster's last quorum recovery, and could become a second primary.
+      Remove this host from the inventory, or follow "A lost node returns" in the manual.
+  when:
+    - quorate_self.state == 'member'
+    - quorate_self.recovery | int < quorate_members | map(attribute='recovery') | map('int') | max

@@ -66,6 +66,10 @@ class AnsibleIT {
             assertThat(hosts.succeed("db1", IDENTIFIER)).isEqualTo(identifier);
             assertNoSecrets(hosts);
 
+            hosts.succeed(
+                    "db2", "echo '# cluster demo, recovery 1, survivors [db2]' >/var/lib/quorate/state/recovery-order");
+            refused(hosts, "", "db1 did not take part");
+
             for (String host : List.of("db1", "db2", "db3", "db4", "db5")) {
                 hosts.succeed(host, "rm /var/lib/quorate/state/initialised");
             }
