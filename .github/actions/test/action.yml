@@ -21,6 +21,10 @@ runs:
         chmod o+x "$HOME"
         sudo git config --system --add safe.directory "$PWD"
         sudo env CI=true "JAVA_HOME=$JAVA_HOME" "PATH=$PATH" bash -c "$COMMAND"
+    # A self-hosted runner reuses the directory, and its next checkout must be able to delete what root has written.
+    - if: always()
+      shell: bash
+      run: sudo chown -R "$(id -u):$(id -g)" "$GITHUB_WORKSPACE"
     - if: failure()
       uses: actions/upload-artifact@v4
       with:
