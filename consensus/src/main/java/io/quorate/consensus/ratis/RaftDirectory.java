@@ -1,5 +1,6 @@
 package io.quorate.consensus.ratis;
 
+import io.quorate.consensus.model.ClusterState;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.channels.FileChannel;
@@ -170,6 +171,14 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
      */
     public StoredLog read() throws LogStartException {
         return StoredLogReader.read(groupDirectory(), false);
+    }
+
+    /** Returns the format version that an agent must support to open this log. */
+    public int storedFormat() throws IOException {
+        var latest = StoredLogReader.snapshots(groupDirectory()).lastEntry();
+        return latest == null
+                ? ClusterState.FIRST_FORMAT_VERSION
+                : SnapshotFile.read(latest.getValue()).requiredFormat();
     }
 
     /** Works like {@link #read} for a damaged log. It uses the latest intact snapshot, and stops at a missing entry. */

@@ -51,6 +51,12 @@ class StoredFormatIT {
             nodes.log(node).storeInFormat(LATEST);
             await().atMost(TIMEOUT).until(() -> nodes.log(node).format() == LATEST);
             assertThat(latestSnapshot(nodes, node).requiredFormat()).isEqualTo(LATEST);
+            assertThat(new RaftDirectory(
+                                    nodes.settings(node).directory(),
+                                    nodes.settings(node).cluster(),
+                                    "")
+                            .storedFormat())
+                    .isEqualTo(LATEST);
             long before = latestSnapshot(nodes, node).applied().index();
 
             nodes.stop(node);

@@ -319,12 +319,10 @@ final class LocalCluster implements AutoCloseable {
     }
 
     /** Runs {@code quorate-agent hold-format} for the node. */
-    void holdFormat(String name, String... options) {
-        ProgramRun run = runAgent(Stream.concat(agentCommand(name, "hold-format").stream(), Stream.of(options))
-                .toList());
-        if (run.exitCode() != 0) {
-            throw new AssertionError(run.output());
-        }
+    String holdFormat(String name, String... options) {
+        return runAgent(Stream.concat(agentCommand(name, "hold-format").stream(), Stream.of(options))
+                        .toList())
+                .checkedOutput();
     }
 
     private List<String> agentCommand(String name, String command) {

@@ -162,7 +162,7 @@ class RollingUpgradeIT {
         Path released = ReleasedPrograms.build(RELEASE_WITH_BACKUPS, folder);
         try (LocalCluster cluster = LocalCluster.createWith(released, 3)) {
             cluster.install(UnpackedPrograms.ofThisRun().programs());
-            cluster.holdFormat("n1");
+            assertThat(cluster.holdFormat("n1")).contains("you can downgrade");
             for (String node : cluster.names()) {
                 replaceAgent(cluster, node);
             }
@@ -188,6 +188,7 @@ class RollingUpgradeIT {
                     "the next format is used",
                     AGENT_TIMEOUT,
                     () -> events(cluster).contains(NEXT_FORMAT));
+            assertThat(cluster.holdFormat("n1")).contains("no longer possible");
         }
     }
 

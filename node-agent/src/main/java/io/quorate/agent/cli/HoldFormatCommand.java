@@ -2,8 +2,12 @@ package io.quorate.agent.cli;
 
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.peer.FormatHold;
+import io.quorate.agent.recovery.RecoveryFiles;
+import io.quorate.agent.recovery.RecoveryOrder;
 import io.quorate.agent.service.AgentLock;
 import io.quorate.agent.settings.ConfigWatch;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.ratis.RaftDirectory;
 import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -34,6 +38,25 @@ final class HoldFormatCommand extends OwnerCommand {
             // The agent reports the hold after its next check, which must precede the last old agent's restart.
             Thread.sleep(ConfigWatch.INTERVAL.multipliedBy(2).toMillis());
         }
-        return List.of(agent.node() + (isEnding ? " no longer holds" : " holds") + " back newer storage formats");
+        return isEnding
+                ? List.of(agent.node() + " no longer holds back newer storage formats")
+                : List.of(agent.node() + " holds back newer storage formats", downgradeLimit(agent));
+    }
+
+    /** Describes which versions can still start. The newest format is no error, because the hold may be meant for the next upgrade. */
+    private static String downgradeLimit(AgentConfig agent) {
+        try {
+            String recovery = new RecoveryFiles(agent.directories().state())
+                    .readOrder()
+                    .map(RecoveryOrder::name)
+                    .orElse("");
+            int stored = new RaftDirectory(agent.directories().raft(), agent.cluster(), recovery).storedFormat();
+            return stored < ClusterState.FORMAT_VERSION
+                    ? "you can downgrade it to a version that supports storage format " + stored
+                    : "warning: it already uses storage format " + stored
+                            + ", so a downgrade to a version without that format is no longer possible; the hold affects only later upgrades";
+        } catch (IOException e) {
+            return "warning: could not determine whether a downgrade is still possible: " + e;
+        }
     }
 }
