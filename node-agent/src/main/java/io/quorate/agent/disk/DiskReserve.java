@@ -20,14 +20,14 @@ public final class DiskReserve {
 
     private final Path directory;
     private final ReserveFile file;
-    private final ReservePolicy policy;
+    private final ReservePolicy base;
     private boolean hasWarned;
     private boolean isSettled;
 
     private DiskReserve(Path directory, Path home, ReservePolicy policy) {
         this.directory = directory;
         this.file = new ReserveFile(home.resolve(FILE));
-        this.policy = policy;
+        this.base = policy;
     }
 
     /**
@@ -45,7 +45,7 @@ public final class DiskReserve {
     }
 
     /** The volume and the reserve as they were before a step. */
-    public record State(Volume volume, long reserveBytes, long minFreeBytes) {
+    public record State(Volume volume, long reserveBytes, long minFreeBytes, long forServerStart) {
         /** Returns whether PostgreSQL must stop writing, so that the rest of the reserve remains for the Raft log. */
         public boolean isDownToAgentShare() {
             return ReservePolicy.isDownToAgentShare(reserveBytes, volume.freeBytes());
@@ -57,7 +57,7 @@ public final class DiskReserve {
         }
 
         public boolean allowsServerStart() {
-            return volume.freeBytes() >= ReservePolicy.FOR_SERVER_START;
+            return volume.freeBytes() >= forServerStart;
         }
 
         public Optional<HealthIssue> issue() {
@@ -77,16 +77,18 @@ public final class DiskReserve {
 
     /** Releases as much of the reserve as the agent needs to start. This method never creates the file. */
     public State release() throws IOException {
-        return step(false, false);
+        // The full size depends on the WAL segment size, which is not known yet.
+        return step(new ReservePolicy(Long.MAX_VALUE, base.minFree()), false, false);
     }
 
     /**
      * Releases or restores one step of the reserve.
      *
      * @param isServerStarting PostgreSQL has its WAL on this volume, and is about to be started or promoted
+     * @param walSegmentBytes the size of the WAL segments to reserve space for; 0 for the default
      */
-    public State adjust(boolean isServerStarting) throws IOException {
-        return step(isServerStarting, true);
+    public State adjust(boolean isServerStarting, long walSegmentBytes) throws IOException {
+        return step(base.withWalSegments(walSegmentBytes), isServerStarting, true);
     }
 
     /** Returns true if the last step found a complete reserve, and more free space than a disk can fill in a second. */
@@ -94,7 +96,7 @@ public final class DiskReserve {
         return isSettled;
     }
 
-    private State step(boolean isServerStarting, boolean mayGrow) throws IOException {
+    private State step(ReservePolicy policy, boolean isServerStarting, boolean mayGrow) throws IOException {
         isSettled = false;
         Volume volume = Volume.of(directory);
         long size = file.size();
@@ -114,8 +116,8 @@ public final class DiskReserve {
             }
             hasWarned = true;
             // A reserve that cannot be released protects nothing.
-            return new State(volume, 0, policy.minFree());
+            return new State(volume, 0, policy.minFree(), policy.forServerStart());
         }
-        return new State(volume, size, policy.minFree());
+        return new State(volume, size, policy.minFree(), policy.forServerStart());
     }
 }

@@ -6,8 +6,9 @@ package io.quorate.agent.disk;
  *
  * @param fullSize the size of the file while the volume has enough space
  * @param minFree the free space that restoring the file must leave
+ * @param forServerStart the free space that a start or a promotion needs
  */
-record ReservePolicy(long fullSize, long minFree) {
+record ReservePolicy(long fullSize, long minFree, long forServerStart) {
     private static final long MB = 1 << 20;
 
     /** Ratis extends its log by 256 kB at a time, and a snapshot has at most 500 kB. */
@@ -16,13 +17,23 @@ record ReservePolicy(long fullSize, long minFree) {
     /** The last part of the reserve is never released for PostgreSQL. It keeps the Raft log going for days. */
     static final long AGENT_SHARE = 8 * MB;
 
-    /** A start or a promotion needs up to two new WAL segments. */
-    static final long FOR_SERVER_START = 40 * MB;
+    /** A start or a promotion needs up to two new WAL segments. This value is for their default size. */
+    private static final long FOR_SERVER_START = 40 * MB;
 
     private static final long RELEASE_BELOW = 2 * MB;
     private static final long RELEASE_TO = 4 * MB;
     private static final long GROWTH = 4 * MB;
     private static final long AMPLE = 10L << 30;
+
+    ReservePolicy(long fullSize, long minFree) {
+        this(fullSize, minFree, FOR_SERVER_START);
+    }
+
+    /** Returns a policy that also holds and releases what two of these WAL segments need beyond the default size. */
+    ReservePolicy withWalSegments(long segmentBytes) {
+        long extra = 2 * Math.max(0, segmentBytes - 16 * MB);
+        return new ReservePolicy(fullSize + extra, minFree, forServerStart + extra);
+    }
 
     /**
      * Returns the size that the reserve file should have after the next step.
@@ -31,11 +42,11 @@ record ReservePolicy(long fullSize, long minFree) {
      */
     long nextSize(long size, long free, boolean isServerStarting) {
         long next = free < RELEASE_BELOW ? Math.max(0, size - (RELEASE_TO - free)) : size;
-        if (isServerStarting && free < FOR_SERVER_START) {
-            next = Math.min(next, Math.max(AGENT_SHARE, size - (FOR_SERVER_START - free)));
+        if (isServerStarting && free < forServerStart) {
+            next = Math.min(next, Math.max(AGENT_SHARE, size - (forServerStart - free)));
         }
         // On a small volume the reserve stays smaller, so that it does not cause the warning itself.
-        long keptFree = Math.max(FOR_SERVER_START, size < 2 * AGENT_SHARE ? minFree : 2 * minFree);
+        long keptFree = Math.max(forServerStart, size < 2 * AGENT_SHARE ? minFree : 2 * minFree);
         return Math.min(fullSize, free - GROWTH >= keptFree ? size + GROWTH : next);
     }
 

@@ -7,8 +7,10 @@ import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthIssue;
 import io.quorate.agent.os.PeriodicTask;
 import io.quorate.agent.os.Volume;
+import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.ratis.RaftDirectory;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,6 +42,7 @@ public final class RaftSpace implements AutoCloseable {
     private final Watch raft = new Watch();
     private final Watch state = new Watch();
     private volatile boolean hasStoppedServer;
+    private Optional<Long> walSegmentBytes = Optional.empty();
 
     /**
      * Creates the disk space monitor without starting it.
@@ -120,7 +123,9 @@ public final class RaftSpace implements AutoCloseable {
         }
         DiskReserve.State found = raft.reserve
                 .orElseThrow()
-                .adjust(!hasStoppedServer && isServerStarting.getAsBoolean() && holdsWal(directory.path()));
+                .adjust(
+                        !hasStoppedServer && isServerStarting.getAsBoolean() && holdsWal(directory.path()),
+                        walSegmentBytes());
         if (found.isExhausted()) {
             loop.fence(noSpace(found));
         } else if (hasStoppedServer && found.allowsServerStart()) {
@@ -168,8 +173,23 @@ public final class RaftSpace implements AutoCloseable {
         }
         return state.reserve
                 .orElseThrow()
-                .adjust(isServerStarting.getAsBoolean() && holdsWal(stateDirectory))
+                .adjust(isServerStarting.getAsBoolean() && holdsWal(stateDirectory), 0)
                 .issue();
+    }
+
+    /** Returns the size of the WAL segments on the Raft volume, or 0. It is read only once, because the data volume may hang. */
+    private long walSegmentBytes() {
+        Optional<Path> wal = config.postgres().map(server -> server.data().resolve("pg_wal"));
+        try {
+            if (walSegmentBytes.isEmpty() && wal.filter(Files::isDirectory).isPresent()) {
+                walSegmentBytes = holdsWal(directory.path())
+                        ? new WalSegments(wal.orElseThrow()).storedSegmentSize()
+                        : Optional.of(0L);
+            }
+        } catch (IOException | UncheckedIOException e) {
+            LOG.atDebug().setCause(e).log("could not determine the WAL segment size, will retry");
+        }
+        return walSegmentBytes.orElse(0L);
     }
 
     private boolean holdsWal(Path other) throws IOException {

@@ -55,4 +55,15 @@ class ReservePolicyTest {
                     .isEqualTo(size);
         }
     }
+
+    @Test
+    void holds_and_releases_two_large_wal_segments() {
+        ReservePolicy large = POLICY.withWalSegments(128 * MB);
+
+        assertThat(large.fullSize() - large.nextSize(large.fullSize(), 0, true)).isEqualTo(264 * MB);
+        assertThat(large.nextSize(24 * MB, 264 * MB, false))
+                .as("does not take the space back")
+                .isEqualTo(24 * MB);
+        assertThat(POLICY.withWalSegments(MB)).isEqualTo(POLICY);
+    }
 }

@@ -13,6 +13,7 @@ import java.nio.file.StandardCopyOption;
 import java.sql.SQLException;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -45,6 +46,14 @@ public final class WalSegments {
     /** Returns the server's WAL segment size in bytes. */
     public static long segmentSize(ServerSession session) throws SQLException {
         return Long.parseLong(session.text("SELECT setting FROM pg_settings WHERE name = 'wal_segment_size'"));
+    }
+
+    /** Returns the size of the segment files, or empty if there is no complete one. A segment has a power of two of at least 1 MB. */
+    public Optional<Long> storedSegmentSize() throws IOException {
+        return names().stream()
+                .map(name -> directory.resolve(name).toFile().length())
+                .filter(size -> size >= 1 << 20 && Long.bitCount(size) == 1)
+                .findAny();
     }
 
     /**
