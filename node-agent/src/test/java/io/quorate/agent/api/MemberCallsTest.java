@@ -11,9 +11,11 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.agent.config.PolicyAssignments;
+import io.quorate.agent.decision.operator.MemberRemoval;
 import io.quorate.agent.decision.operator.OperatorRule;
 import io.quorate.agent.decision.operator.TestCluster;
 import io.quorate.agent.events.Note;
+import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.AddMember;
@@ -35,6 +37,7 @@ import io.quorate.proto.v1.MoveMemberRequest;
 import io.quorate.proto.v1.RemoveMemberRequest;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -340,5 +343,21 @@ final class MemberCallsTest {
         replacement.getMemberBuilder().setKind(MemberKind.MEMBER_KIND_WITNESS).setPriority(0);
         assertThat(refusal(Status.Code.FAILED_PRECONDITION, () -> agent.call().addMember(replacement.build())))
                 .contains("would block all commits");
+    }
+
+    @Test
+    void with_durability_strict_a_standby_that_is_down_does_not_count_but_can_be_removed() {
+        ClusterSettings strict = PolicyAssignments.apply(ClusterSettings.DEFAULT, Map.of("durability", "strict"));
+        TestCluster cluster = healthy().policy(strict);
+        assertThat(new MemberRemoval(cluster.view(), C, TestCluster.B, Optional.empty()).refusals())
+                .isEmpty();
+
+        cluster.reports(StatusBuilder.unknown("node-c", NodeState.STOPPED));
+        assertThat(new MemberRemoval(cluster.view(), C, TestCluster.B, Optional.empty()).refusals())
+                .singleElement()
+                .asString()
+                .contains("would block all commits");
+        assertThat(new MemberRemoval(cluster.view(), C, C, Optional.empty()).refusals())
+                .isEmpty();
     }
 }

@@ -4,6 +4,7 @@ import static io.quorate.agent.decision.operator.ClusterConditions.when;
 
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.common.LegacyText;
+import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.util.List;
@@ -35,6 +36,9 @@ public record MemberRemoval(ClusterView view, NodeId self, NodeId node, Optional
             .then(Condition.single(
                     "with durability strict, enough members remain that can be synchronous standbys",
                     MemberRemoval::missingStandbys))
+            .then(Condition.single(
+                    "with durability strict, commits do not depend on the member while other standbys are down",
+                    MemberRemoval::neededForCommits))
             .then(Condition.checkedBy(
                     "the Raft log", "the removed member does not hold the lease, and no election needs its promise"));
 
@@ -64,6 +68,30 @@ public record MemberRemoval(ClusterView view, NodeId self, NodeId node, Optional
                         + standbys + " member(s) could be synchronous standbys without " + node
                         + ": add a member first, or run 'clusterctl policy set "
                         + (standbys == 0 ? "durability=quorum" : "acknowledgements=" + standbys) + "'");
+    }
+
+    /** Refuses only a removal that makes commits block, so that a failed standby can always be removed. */
+    private Optional<String> neededForCommits() {
+        List<Member> streaming = view.state().members().values().stream()
+                .filter(member -> view.streamsFromPrimary(member.id()))
+                .toList();
+        List<Member> after = Stream.concat(
+                        streaming.stream().filter(member -> !member.id().equals(node)), successor.stream())
+                .toList();
+        return when(
+                view.primary().isPresent() && canAcknowledge(streaming) && !canAcknowledge(after),
+                "durability strict would block all commits, because too few suitable standbys are streaming without "
+                        + node + ": repair the other standbys first, or relax the policy with 'clusterctl policy set'");
+    }
+
+    private boolean canAcknowledge(List<Member> standbys) {
+        ClusterSettings policy = view.state().settings();
+        String primarySite = view.state().layout().siteOf(view.primary().orElseThrow());
+        List<Member> remote = standbys.stream()
+                .filter(member -> !member.placement().site().equals(primarySite))
+                .toList();
+        return synchronousStandbys(standbys) >= policy.requiredStandbys()
+                && (!policy.sites().requiresRemote() || synchronousStandbys(remote) > 0);
     }
 
     private long synchronousStandbys(List<Member> members) {
