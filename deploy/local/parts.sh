@@ -80,7 +80,7 @@ parts_by_subject() {
     slow_part "disks and load" FullDiskIT,SlowDiskIT,StateFileMatrixIT,DamagedStateIT,RefusingPrimaryIT,LargeSwitchoverIT,LargeCatalogIT
     slow_part adoption AdoptionIT,AdoptionCheckIT,AdoptedSettingsIT,ReleaseIT,HurriedOwnerIT,StandaloneServerIT
     needs_root=yes prepare='ensure curl repmgr' slow_part migrations MigrationIT
-    slow_part security AccessIT,SupportBundleIT,CertificateAuthorityIT,TlsChangeoverIT,EncryptionIT,LocalConnectionsIT
+    slow_part security AccessIT,SupportBundleIT,CertificateAuthorityIT,TlsChangeoverIT,AdmissionIT,EncryptionIT,LocalConnectionsIT
     prepare='ensure gcc haproxy iptables prometheus' slow_part routing BlockedPortIT,DegradedIT,HttpIT,PgBouncerIT,PgBouncerSetupIT,ConnectionStringsIT,HookIT
     needs_root=yes prepare='ensure keepalived' test_part "applications with the drivers of Debian 13" deploy ApplicationsIT
     prepare='ensure prometheus chromium' slow_part monitoring AlertsIT,PageIT,OddPageIT,ExplainIT,ClusterctlIT

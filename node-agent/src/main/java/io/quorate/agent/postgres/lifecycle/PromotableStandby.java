@@ -41,14 +41,16 @@ final class PromotableStandby {
             throws IOException, SQLException, OperationFailed, InterruptedException {
         List<String> stuckSessions;
         Optional<Lsn> replayed;
+        boolean lacksTcp;
         try (ServerSession session = context.sessions().openQuickly(deadline)) {
             replayed = requirePromotable(session).replayLsn();
+            lacksTcp = session.text("SHOW listen_addresses").isEmpty();
             stuckSessions = new ClientAdmission(context).refuse(session, deadline);
             if (stuckSessions.isEmpty()) {
                 awaitReplay(session, isLeaseSafe);
             }
         }
-        if (!stuckSessions.isEmpty() || StartPhase.isReadyWithoutTcp(context.files())) {
+        if (!stuckSessions.isEmpty() || lacksTcp) {
             WalPosition unused = new StandbyRestart(context).run(stuckSessions, replayed);
             try (ServerSession session = context.sessions().openQuickly(deadline.restarted())) {
                 awaitReplay(session, isLeaseSafe);

@@ -48,13 +48,12 @@ public final class StartPhase {
         return status(files).filter("ready"::equals).isPresent();
     }
 
-    /** Returns true if the server accepts connections, but only on its Unix sockets. */
-    public static boolean isReadyWithoutTcp(ServerFiles files) {
+    /** Returns whether the server accepts connections only on its Unix sockets, or empty if postmaster.pid does not show it. */
+    public static Optional<Boolean> isReadyWithoutTcp(ServerFiles files) {
         return lockFile(files)
-                .filter(file -> file.status().equals(Optional.of("ready")))
-                .flatMap(LockFile::listenAddress)
-                .filter(String::isEmpty)
-                .isPresent();
+                .flatMap(file -> file.status()
+                        .map(status ->
+                                status.equals("ready") && file.listenAddress().equals(Optional.of(""))));
     }
 
     /** Returns true if the server was asked to stop and has not exited yet. */

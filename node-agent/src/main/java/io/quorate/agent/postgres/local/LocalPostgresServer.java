@@ -206,8 +206,8 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     }
 
     private ServerObservation observed(ServerObservation observation) {
-        isPortClosed =
-                observation.process() == ServerProcess.IN_RECOVERY && StartPhase.isReadyWithoutTcp(context.files());
+        isPortClosed = observation.process() == ServerProcess.IN_RECOVERY
+                && StartPhase.isReadyWithoutTcp(context.files()).orElse(isPortClosed);
         return rebuilds.observed(observation);
     }
 

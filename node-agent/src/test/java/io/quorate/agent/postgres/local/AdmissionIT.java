@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests which clients can connect and when, and that passwords do not leak. */
@@ -245,6 +246,20 @@ class AdmissionIT {
         b.done(b.server().stopFast(LIMIT));
         b.done(b.server().startFenced(LIMIT));
         assertThatThrownBy(() -> b.queryAsApplication("SELECT 1")).hasMessageContaining("no pg_hba.conf entry");
+    }
+
+    @Tag("slow")
+    @Test
+    void a_promotion_opens_the_port_even_if_the_lock_file_does_not_show_that_it_is_closed() throws Exception {
+        servers.initialise(a);
+        a.done(a.server().startFenced(LIMIT));
+        a.done(a.server().rejoinSteps().orElseThrow().restartWithoutTcp(LIMIT));
+        Path lock = a.dataFile("postmaster.pid");
+        Files.write(lock, Files.readAllLines(lock).subList(0, 5));
+
+        servers.promote(a, 3);
+
+        assertThat(a.queryAsApplication("SELECT 1")).containsExactly("1");
     }
 
     /** Opens the pipe, which releases its reader, and puts the file in its place. */
