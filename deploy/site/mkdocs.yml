@@ -54,6 +54,7 @@ nav:
       - connect/virtual-ip.md
       - connect/hooks.md
       - connect/logical-replication.md
+      - connect/outside-standby.md
   - Operate:
       - operate/switchover.md
       - operate/restart.md

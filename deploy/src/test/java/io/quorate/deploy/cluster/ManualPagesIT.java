@@ -3,13 +3,16 @@ package io.quorate.deploy.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.ports.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -107,6 +110,53 @@ class ManualPagesIT {
             assertThat(operator.sql("SELECT id FROM orders")).isEqualTo("42");
         } finally {
             LocalCluster.remove(repository);
+        }
+    }
+
+    @Test
+    void an_outside_standby_follows_a_switchover_and_can_be_promoted() throws IOException {
+        String name = "connect/outside-standby.md";
+        ManualPage page = new ManualPage(name);
+        Path home = ServerAccount.newDirectory(Path.of(System.getProperty("java.io.tmpdir", "/tmp")));
+        Map<String, String> environment = Map.of(
+                "PATH",
+                LocalCluster.postgresPrograms() + ":" + ProgramRun.DEFAULT_PATH,
+                "PGPORT",
+                String.valueOf(FreePorts.next()));
+        Function<String, ProgramRun> outside = script -> ProgramRun.of(
+                environment,
+                TIMEOUT,
+                ServerAccount.command(List.of("bash", "-ec", "cd /; " + script.replace("/srv", home.toString()))));
+        try (LocalCluster cluster = LocalCluster.create(ClusterShape.ofData(2))) {
+            cluster.queryPrimary(new ManualPage(name, "sql").takeRest().get(0));
+            cluster.succeed(
+                    "/bin/bash",
+                    "-c",
+                    LocalCluster.SCRIPTS + "/"
+                            + replace(page.take("Prepare the cluster"), "192.0.2.9", "127.0.0.1")
+                                    .get(0));
+            String hosts = "127.0.0.1,127.0.0.1 port=" + cluster.postgresPort("n1") + "," + cluster.postgresPort("n2");
+            String steps = String.join("\n", replace(page.takeRest(), "db1,db2,db3", hosts)) + " -o '-k /srv'";
+            assertThat(outside.apply(steps.replace("pg_basebackup", "pg_basebackup -R"))
+                            .stderr()
+                            .replace(home.toString(), "/srv"))
+                    .contains(new ManualPage(name, "text").takeRest());
+
+            outside.apply(steps).checkedOutput();
+            cluster.awaitHealthy(TIMEOUT);
+            cluster.succeed("clusterctl", "switchover", "--yes");
+            cluster.queryPrimary("CREATE ROLE after_switchover");
+
+            String psql = "psql -Xh /srv postgres -c ";
+            cluster.awaitThat(
+                    "the standby follows the new primary",
+                    TIMEOUT,
+                    () -> outside.apply(psql + "'SET ROLE after_switchover'").exitCode() == 0);
+            outside.apply("pg_ctl promote -D /srv/standby; " + psql + "'DROP ROLE after_switchover'")
+                    .checkedOutput();
+        } finally {
+            ProgramRun unused = outside.apply("pg_ctl stop -m immediate -D /srv/standby");
+            LocalCluster.remove(home);
         }
     }
 
