@@ -209,7 +209,7 @@ public final class Agent implements AutoCloseable {
         var monitor = new HealthMonitor(self, config.directories().raft(), health, views::now, router, journal);
         ClientPorts ports = new ClientPorts(config);
         StatusExchange exchange = opened(new StatusExchange(
-                self,
+                source,
                 ports,
                 log,
                 board,

@@ -9,6 +9,7 @@ import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.ProgressWait;
 import io.quorate.client.invocation.Requester;
 import io.quorate.client.invocation.Timeouts;
+import io.quorate.common.status.InstanceHints;
 import io.quorate.proto.v1.CheckNodeReply;
 import io.quorate.proto.v1.ClusterRelease;
 import io.quorate.proto.v1.ClusterStatus;
@@ -109,7 +110,7 @@ public final class DetachCommand implements Callable<Integer> {
         Timeouts waiting = Timeouts.of(invocation.timeout(TIMEOUT));
         return invocation.report(
                 client.release(request().build(), invocation.atLeast(QUERY_TIMEOUT)),
-                begun -> await(client, begun.getRelease(), directory, waiting));
+                begun -> await(client, status, begun.getRelease(), directory, waiting));
     }
 
     private static ReleaseRequest.Builder request() {
@@ -128,7 +129,12 @@ public final class DetachCommand implements Callable<Integer> {
     }
 
     /** Polls until the detach has finished. The agents exit soon afterwards, so a late poll may get no response. */
-    private ExitCode await(ClusterClient client, ClusterRelease begun, Optional<String> directory, Timeouts waiting) {
+    private ExitCode await(
+            ClusterClient client,
+            ClusterStatus status,
+            ClusterRelease begun,
+            Optional<String> directory,
+            Timeouts waiting) {
         seen = begun;
         ProgressWait wait = invocation.progressWait(TIMEOUT);
         Supplier<ClusterStatus> poll = () -> {
@@ -154,15 +160,16 @@ public final class DetachCommand implements Callable<Integer> {
             invocation.progress("clusterctl: the detach was cancelled by another request; the cluster keeps running");
             return ExitCode.REFUSED;
         }
-        return printResult(seen, isKnown.test(last), directory, waiting);
+        return printResult(status, seen, isKnown.test(last), directory, waiting);
     }
 
-    private ExitCode printResult(ClusterRelease last, boolean isKnown, Optional<String> directory, Timeouts waiting) {
+    private ExitCode printResult(
+            ClusterStatus status, ClusterRelease last, boolean isKnown, Optional<String> directory, Timeouts waiting) {
         long elapsedMs = waiting.elapsed().toMillis();
         invocation.result(
                 () -> DetachText.json(last, directory, false, elapsedMs),
                 () -> isKnown || last.getIsFinished()
-                        ? DetachText.result(last, directory, elapsedMs)
+                        ? InstanceHints.forNode(status, last.getHolder(), DetachText.result(last, directory, elapsedMs))
                         : DetachText.unknownOutcome(last, elapsedMs));
         return last.getIsFinished() ? ExitCode.OK : ExitCode.OUTCOME_UNKNOWN;
     }

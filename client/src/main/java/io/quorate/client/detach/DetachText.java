@@ -2,6 +2,7 @@ package io.quorate.client.detach;
 
 import io.quorate.client.output.JsonText;
 import io.quorate.common.Durations;
+import io.quorate.common.status.InstanceHints;
 import io.quorate.proto.v1.ClusterRelease;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberKind;
@@ -28,7 +29,10 @@ public final class DetachText {
                 + "1. PostgreSQL on " + holder
                 + " is stopped. Until then, you can cancel with 'clusterctl detach --cancel'.\n" + "2. Its data"
                 + in(directory)
-                + " becomes an ordinary PostgreSQL data directory. Run 'quorate-agent stop' there to wait for that. It prints"
+                + InstanceHints.forNode(
+                        status,
+                        holder,
+                        " becomes an ordinary PostgreSQL data directory. Run 'quorate-agent stop' there to wait for that. It prints")
                 + " the commands that start the writable server and drop the roles quorate_agent and quorate_replication.\n"
                 + (others.isEmpty()
                         ? ""

@@ -3,6 +3,7 @@ package io.quorate.client.invocation;
 import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
 import io.quorate.common.ProblemCode;
+import io.quorate.common.status.InstanceHints;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberStatus;
 import io.quorate.proto.v1.StatusSource;
@@ -123,7 +124,8 @@ public final class FormatWait {
         }
         String held = names(status, FormatWait::isHeld);
         if (!held.isEmpty()) {
-            steps.add("end the trial period with 'quorate-agent hold-format --end' on " + held);
+            steps.add(InstanceHints.forCluster(
+                    status, "end the trial period with 'quorate-agent hold-format --end' on " + held));
         }
         String unreachable = names(status, member -> !member.getReachable() && !isOutdated(member, format));
         if (!unreachable.isEmpty()) {

@@ -2,6 +2,7 @@ package io.quorate.client.primary;
 
 import io.quorate.client.Outcome;
 import io.quorate.common.ProblemCode;
+import io.quorate.common.status.InstanceHints;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberKind;
 import io.quorate.proto.v1.MemberStatus;
@@ -42,9 +43,12 @@ final class StopProgress {
                 .toList();
         return unconfirmed.isEmpty()
                 ? new Outcome.Done<>(status)
-                : new Outcome.Unknown<>("the cluster is stopped, but a standby may still be running on "
-                        + String.join(", ", unconfirmed)
-                        + ", whose agent does not respond: start that agent, or run 'quorate-agent stop' on its host");
+                : new Outcome.Unknown<>(
+                        "the cluster is stopped, but a standby may still be running on "
+                                + String.join(", ", unconfirmed)
+                                + InstanceHints.forCluster(
+                                        status,
+                                        ", whose agent does not respond: start that agent, or run 'quorate-agent stop' on its host"));
     }
 
     static List<String> warnings(ClusterStatus status) {

@@ -10,6 +10,7 @@ import io.quorate.agent.rpc.RequestChecks;
 import io.quorate.common.LegacyText;
 import io.quorate.common.OperationKind;
 import io.quorate.common.RefusalCode;
+import io.quorate.common.status.InstanceHints;
 import io.quorate.consensus.codec.MemberCodec;
 import io.quorate.consensus.command.ClusterCommand.AddMember;
 import io.quorate.consensus.model.ClusterState;
@@ -54,9 +55,15 @@ record MemberMove(NodeId self, ClusterView view, OperatorCommands commands, Move
                     + " is stopped: stop all nodes, and use 'quorate-agent recover-quorum --move' instead");
         }
         if (node.equals(self) || view.isReachable(node)) {
+            String instance = view.seen(node)
+                    .map(seen -> seen.status().remarks().instance())
+                    .orElse("");
             throw Refusals.refused(
                     RefusalCode.MEMBER_REACHABLE,
-                    node + LegacyText.STILL_REACHABLE + ": stop the node with 'systemctl stop quorate-agent' first");
+                    node
+                            + LegacyText.STILL_REACHABLE
+                            + InstanceHints.forInstance(
+                                    instance, ": stop the node with 'systemctl stop quorate-agent' first"));
         }
         Refusals.require(OperationConflicts.refusals(view, OperationKind.MEMBER_MOVE, node));
         Refusals.require(new MemberRemoval(view, self, node, Optional.of(after)).refusals());

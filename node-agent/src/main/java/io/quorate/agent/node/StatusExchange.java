@@ -1,5 +1,6 @@
 package io.quorate.agent.node;
 
+import io.quorate.agent.config.ConfigSource;
 import io.quorate.agent.fencing.LoadReport;
 import io.quorate.agent.loop.StatusSink;
 import io.quorate.agent.observation.HealthReport;
@@ -15,6 +16,7 @@ import io.quorate.agent.postgres.archive.ServerArchive;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
 import io.quorate.common.RunningOperation;
+import io.quorate.common.host.Instance;
 import io.quorate.consensus.log.LogStorage;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
@@ -32,6 +34,7 @@ import java.util.stream.Stream;
  */
 public final class StatusExchange implements StatusSink, AutoCloseable {
     private final NodeId self;
+    private final String instance;
     private final ClientPorts ports;
     private final LogStorage storage;
     private final StatusBoard board;
@@ -54,7 +57,7 @@ public final class StatusExchange implements StatusSink, AutoCloseable {
      * @param notes supplies the notes of the agent itself
      */
     public StatusExchange(
-            NodeId self,
+            ConfigSource source,
             ClientPorts ports,
             LogStorage storage,
             StatusBoard board,
@@ -71,7 +74,8 @@ public final class StatusExchange implements StatusSink, AutoCloseable {
         this.local = local;
         this.problems = problems;
         this.storage = storage;
-        this.self = self;
+        this.self = source.atStart().config().node();
+        this.instance = Instance.ofConfigFile(source.file()).map(Instance::name).orElse("");
         this.ports = ports;
         this.board = board;
         this.reporter = new StatusReporter(board, channels, this::freshStatus, group);
@@ -109,6 +113,7 @@ public final class StatusExchange implements StatusSink, AutoCloseable {
                 .equals(ids(own.flatMap(last -> last.remarks().operations()).orElse(List.of())));
         NodeStatus complete = status.withHealth(health.get())
                 .withOperations(running)
+                .withInstance(instance)
                 .withAgentInfo(
                         ports.httpUrl(),
                         local.acceptsTls(),

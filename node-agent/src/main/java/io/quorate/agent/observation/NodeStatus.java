@@ -171,6 +171,10 @@ public record NodeStatus(
         return with(sequence, timeline, httpUrl, acceptsTls, archived, formats, remarks.withPools(pools));
     }
 
+    public NodeStatus withInstance(String name) {
+        return with(sequence, timeline, httpUrl, acceptsTls, archived, formats, remarks.withInstance(name));
+    }
+
     /** Returns a copy with one more note. */
     public NodeStatus withNote(Remark note) {
         return with(sequence, timeline, httpUrl, acceptsTls, archived, formats, remarks.andNote(note));

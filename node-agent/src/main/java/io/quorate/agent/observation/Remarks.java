@@ -19,6 +19,7 @@ import java.util.stream.Stream;
  * @param operations the agent's running operations; empty for an agent of an earlier version
  * @param slots the replication slots or their copies; empty for an agent of an earlier version
  * @param pools the pool controllers that are connected to the agent; empty for an agent of an earlier version
+ * @param instance the name that commands on this node need as {@code --instance}; empty for the default service
  */
 public record Remarks(
         Optional<Remark> cause,
@@ -29,7 +30,8 @@ public record Remarks(
         Optional<HealthReport> health,
         Optional<List<RunningOperation>> operations,
         Optional<SlotReport> slots,
-        Optional<ConnectedPools> pools) {
+        Optional<ConnectedPools> pools,
+        String instance) {
     public static final Remarks NONE = of(List.of());
 
     public Remarks {
@@ -47,7 +49,7 @@ public record Remarks(
             Optional<HealthReport> health,
             Optional<List<RunningOperation>> operations,
             Optional<SlotReport> slots) {
-        this(cause, problems, notes, isRestartPending, backups, health, operations, slots, Optional.empty());
+        this(cause, problems, notes, isRestartPending, backups, health, operations, slots, Optional.empty(), "");
     }
 
     /** Creates remarks without a health report. */
@@ -57,16 +59,7 @@ public record Remarks(
             List<Remark> notes,
             boolean isRestartPending,
             BackupReport backups) {
-        this(
-                cause,
-                problems,
-                notes,
-                isRestartPending,
-                backups,
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty());
+        this(cause, problems, notes, isRestartPending, backups, Optional.empty(), Optional.empty(), Optional.empty());
     }
 
     /** Creates remarks without a backup report. */
@@ -89,7 +82,8 @@ public record Remarks(
                 health,
                 operations,
                 slots,
-                pools);
+                pools,
+                instance);
     }
 
     /** Returns a copy with one more note. */
@@ -103,7 +97,8 @@ public record Remarks(
                 health,
                 operations,
                 slots,
-                pools);
+                pools,
+                instance);
     }
 
     /** Lists the issues as the first problems, where earlier agents and clients show them. An issue replaces the problem that it quotes. */
@@ -114,21 +109,45 @@ public record Remarks(
         List<Remark> all = Stream.concat(report.issues().stream().map(HealthIssue::remark), others)
                 .distinct()
                 .toList();
-        return new Remarks(cause, all, notes, isRestartPending, backups, Optional.of(report), operations, slots, pools);
+        return new Remarks(
+                cause, all, notes, isRestartPending, backups, Optional.of(report), operations, slots, pools, instance);
     }
 
     Remarks withOperations(List<RunningOperation> running) {
         return new Remarks(
-                cause, problems, notes, isRestartPending, backups, health, Optional.of(running), slots, pools);
+                cause,
+                problems,
+                notes,
+                isRestartPending,
+                backups,
+                health,
+                Optional.of(running),
+                slots,
+                pools,
+                instance);
     }
 
     public Remarks withSlots(Optional<SlotReport> report) {
-        return new Remarks(cause, problems, notes, isRestartPending, backups, health, operations, report, pools);
+        return new Remarks(
+                cause, problems, notes, isRestartPending, backups, health, operations, report, pools, instance);
     }
 
     public Remarks withPools(ConnectedPools connected) {
         return new Remarks(
-                cause, problems, notes, isRestartPending, backups, health, operations, slots, Optional.of(connected));
+                cause,
+                problems,
+                notes,
+                isRestartPending,
+                backups,
+                health,
+                operations,
+                slots,
+                Optional.of(connected),
+                instance);
+    }
+
+    Remarks withInstance(String name) {
+        return new Remarks(cause, problems, notes, isRestartPending, backups, health, operations, slots, pools, name);
     }
 
     /** Returns whether the node knows of checksum failures or missing relation data. */

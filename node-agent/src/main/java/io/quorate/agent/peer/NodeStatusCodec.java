@@ -121,6 +121,7 @@ public final class NodeStatusCodec {
         List<Remark> notes = remarks.notes().stream().limit(MAX_PROBLEMS).toList();
         List<Remark> problems = remarks.all().stream().limit(MAX_PROBLEMS).toList();
         message.setCause(remarks.cause().map(Remark::text).orElse(""))
+                .setInstance(remarks.instance())
                 .setRestartWaits(remarks.isRestartPending())
                 .addAllNotes(notes.stream().map(Remark::text).toList())
                 .addAllProblems(problems.stream().map(Remark::text).toList());
@@ -251,7 +252,8 @@ public final class NodeStatusCodec {
                         .filter(list -> message.hasOperations())
                         .map(OperationMessages::fromProto),
                 message.hasSlots() ? Optional.of(SlotReportCodec.decode(message.getSlots())) : Optional.empty(),
-                message.hasPools() ? Optional.of(PoolListCodec.decode(message.getPools())) : Optional.empty());
+                message.hasPools() ? Optional.of(PoolListCodec.decode(message.getPools())) : Optional.empty(),
+                message.getInstance());
     }
 
     private static Optional<Remark> remark(io.quorate.proto.v1.NodeStatus message, String value) {

@@ -161,7 +161,8 @@ final class NodeStatusCodecTest {
         NodeStatus status = StatusBuilder.primary("node-a")
                 .operation(OperationCode.SWITCHOVER_POSTPONED.named("five"))
                 .remarks(remarks)
-                .build();
+                .build()
+                .withInstance("sales");
 
         assertThat(NodeStatusCodec.decode(NodeStatusCodec.encode(status))).isEqualTo(status);
     }

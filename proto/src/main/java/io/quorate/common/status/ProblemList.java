@@ -49,6 +49,7 @@ public final class ProblemList {
         // The hashCode of a message loads all protobuf descriptors, which would slow down clusterctl.
         Set<ByteString> seen = new HashSet<>();
         problems.removeIf(problem -> !seen.add(problem.toByteString()));
+        problems.replaceAll(problem -> InstanceHints.adapt(status, problem));
         return problems;
     }
 

@@ -9,6 +9,7 @@ import io.quorate.common.ProblemSeverity;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Problem;
 import io.quorate.proto.v1.StatusSource;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ProblemListTest {
@@ -47,5 +48,27 @@ class ProblemListTest {
         assertThat(ProblemList.of(withoutPrimary(later)))
                 .extracting(Problem::getCode)
                 .containsExactly("no_primary");
+    }
+
+    @Test
+    void hints_select_the_instance_of_their_node() {
+        Hint hint = Hint.of("run 'quorate-agent stop'", Hint.SHOW_AGENT_LOG, "quorate-agent stop");
+        ClusterStatus.Builder status = ClusterStatus.newBuilder();
+        status.addMembersBuilder().getStatusBuilder().setNode("n1");
+        status.addMembersBuilder().getStatusBuilder().setNode("n2").setInstance("sales");
+        for (String node : List.of("n1", "n2", "")) {
+            status.addProblems(ProblemList.problem(node, "code", ProblemSeverity.NOTE, "text", hint));
+        }
+
+        List<Problem> notes = ProblemList.notesOf(status.build());
+
+        assertThat(notes)
+                .extracting(Problem::getRemedy)
+                .containsExactly(
+                        "run 'quorate-agent stop'",
+                        "run 'quorate-agent stop --instance sales'",
+                        "run 'quorate-agent stop'; on n2, use --instance sales and the service quorate-agent@sales");
+        assertThat(notes.get(1).getCommandsList())
+                .containsExactly("journalctl -u quorate-agent@sales -n 100", "quorate-agent stop --instance sales");
     }
 }

@@ -84,7 +84,9 @@ record PageProblem(Problem problem, String what) {
     /** Returns the commands that the hint mentions, or otherwise a command that shows more detail. */
     List<Command> commands() {
         boolean isCut = !what.equals(problem.getWhat());
-        if (isCut && problem.getCommandsList().stream().allMatch(Hint.SHOW_AGENT_LOG::equals)) {
+        if (isCut
+                && problem.getCommandsList().stream()
+                        .allMatch(line -> line.startsWith("journalctl -u quorate-agent"))) {
             return List.of(new Command("clusterctl status", "shows the complete message"));
         }
         return problem.getCommandsList().stream()
@@ -99,7 +101,7 @@ record PageProblem(Problem problem, String what) {
         if (!problem.getNode().isEmpty()) {
             return "on " + problem.getNode();
         }
-        return line.equals(Hint.SHOW_AGENT_STATUS) ? "on each node" : "on that node";
+        return line.startsWith(Hint.SHOW_AGENT_STATUS) ? "on each node" : "on that node";
     }
 
     /**
