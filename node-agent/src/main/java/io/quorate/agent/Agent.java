@@ -60,6 +60,7 @@ import io.quorate.agent.peer.ProbeAnswers;
 import io.quorate.agent.peer.ProposalRouter;
 import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.peer.TransportReconciler;
+import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.monitor.ServerHealth;
 import io.quorate.agent.reconcile.ArchiveReconciler;
 import io.quorate.agent.reconcile.ServerReconciler;
@@ -256,7 +257,7 @@ public final class Agent implements AutoCloseable {
         BindableService access = startAccessService(log, router, journal, channels);
         AgentRestarts restarts = new AgentRestarts(channels, loop::extendLeaseForPeer);
         announceRestart = () -> announce(restarts, exchange, log);
-        var down = opened(new DeclareDownService(self, views, new OperatorCommands(log, journal), channels));
+        var down = declareDownService(local.context(), views, new OperatorCommands(log, journal), channels);
         bootstrap.stopBootstrapServer();
         var retained = opened(new RetainedService(local.context(), views, operations));
         var roles = opened(new StandbyClusterService(self, local.context(), log, views::now, router, journal));
@@ -271,6 +272,11 @@ public final class Agent implements AutoCloseable {
         opened(FailoverWarmUp.start(views::now));
         registry = Optional.of(opened(operations));
         begin(loop, exchange);
+    }
+
+    private DeclareDownService declareDownService(
+            Optional<ServerContext> server, ClusterViews views, OperatorCommands commands, PeerChannels channels) {
+        return opened(new DeclareDownService(config.node(), server, views, commands, channels));
     }
 
     private void enableReload(ConfigWatch configWatch, ClientRouting clients, JoinProvisioner joins, AgentLoop loop) {

@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
         },
         footer = {"  clusterctl declare-down n1", "  clusterctl declare-down n1 --epoch 3 --confirm n1"})
 public final class DeclareDownCommand implements Callable<Integer> {
-    private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(40);
+    private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(75);
     private static final Duration ELECTION_TIMEOUT = Duration.ofMinutes(1);
 
     private final Invocation invocation;

@@ -72,6 +72,30 @@ class BlockedPortIT {
         }
     }
 
+    @Test
+    void an_idle_primary_is_not_declared_down_while_a_standby_receives_its_keepalives() throws IOException {
+        try (NetworkedCluster cluster = NetworkedCluster.up(ClusterShape.TWO_AND_A_WITNESS, Map.of(), 0, 0)) {
+            String primary = cluster.awaitHealthy().primary().orElseThrow();
+            cluster.ask("pause");
+            cluster.network.iptables(primary, "-A INPUT -i eth0 -p tcp --syn -j REJECT --reject-with tcp-reset");
+            NodeProcesses.signal("KILL", cluster.agent(primary));
+            cluster.await(
+                    "the others have a coordinator",
+                    Incident.WRITABLE,
+                    now -> now.isQuorum() && now.primary().isEmpty());
+
+            // The first checks may still see the WAL of background processes.
+            for (int check = 0; check < 3; check++) {
+                ProgramRun run = cluster.clusterctl("declare-down", primary, "--dry-run");
+                System.out.println(run.output());
+                assertThat(run.output()).contains("exit code 1", "still receives");
+            }
+
+            cluster.network.partition(primary);
+            assertThat(cluster.ask("declare-down", primary, "--dry-run")).contains("can be declared down");
+        }
+    }
+
     /** Applies the rule to the primary, and returns that node when it is a standby behind its blocked port. */
     static String assertFailover(NetworkedCluster cluster, String rule) throws IOException, SQLException {
         String old = cluster.awaitHealthy().primary().orElseThrow();

@@ -315,7 +315,7 @@ final class NetworkedCluster implements AutoCloseable {
                 .destroyForcibly();
     }
 
-    private ProgramRun clusterctl(String... arguments) {
+    ProgramRun clusterctl(String... arguments) {
         return InProcessClusterctl.run(home.directory(), addresses(shape.names(), API), arguments);
     }
 

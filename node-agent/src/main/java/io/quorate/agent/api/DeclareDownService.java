@@ -3,6 +3,9 @@ package io.quorate.agent.api;
 import io.grpc.stub.StreamObserver;
 import io.quorate.agent.os.NamedPool;
 import io.quorate.agent.peer.PeerChannels;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.monitor.LastWalMessage;
 import io.quorate.agent.rpc.ClusterViews;
 import io.quorate.agent.rpc.GrpcResponses;
 import io.quorate.agent.rpc.OperatorCommands;
@@ -16,9 +19,11 @@ import io.quorate.proto.v1.DeclareDownRequest;
 import io.quorate.proto.v1.DeclareDownServiceGrpc;
 import io.quorate.proto.v1.ProbeMemberReply;
 import io.quorate.proto.v1.ProbeMemberRequest;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Serves {@code clusterctl declare-down}, and the checks that the coordinator requests from the agents for it. */
@@ -26,17 +31,24 @@ public final class DeclareDownService extends DeclareDownServiceGrpc.DeclareDown
         implements AutoCloseable {
     private static final Duration PORT_TIMEOUT = Duration.ofSeconds(4);
 
-    /** Allows for the longest {@code status_interval}, twice the port timeout and a slow name server. */
-    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(20);
+    /** Allows for the longest {@code status_interval}, twice the port timeout, a slow name server and a keepalive. */
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(20).plus(LastWalMessage.LONGEST_SILENCE);
 
     private final NamedPool threads = new NamedPool("member-probe", 4);
     private final NodeId self;
+    private final Optional<ServerContext> server;
     private final ClusterViews views;
     private final PeerChannels channels;
     private final DeclareDownCalls calls;
 
-    public DeclareDownService(NodeId self, ClusterViews views, OperatorCommands commands, PeerChannels channels) {
+    public DeclareDownService(
+            NodeId self,
+            Optional<ServerContext> server,
+            ClusterViews views,
+            OperatorCommands commands,
+            PeerChannels channels) {
         this.self = self;
+        this.server = server;
         this.views = views;
         this.channels = channels;
         this.calls = new DeclareDownCalls(self, views::now, commands, this::probeFrom);
@@ -66,7 +78,14 @@ public final class DeclareDownService extends DeclareDownServiceGrpc.DeclareDown
         if (!member.isData()) {
             throw Refusals.invalid("invalid value \"" + node + "\" for node: expected a data node");
         }
-        return new MemberProbe(self, views::now, threads.executor(), PORT_TIMEOUT).objections(member);
+        return new MemberProbe(self, views::now, this::lastMessage, threads.executor(), PORT_TIMEOUT)
+                .objections(member);
+    }
+
+    private Optional<LastWalMessage> lastMessage(NodeId member) throws IOException {
+        return server.isPresent()
+                ? LastWalMessage.read(server.get(), member, Deadline.in(PORT_TIMEOUT))
+                : Optional.empty();
     }
 
     private CompletableFuture<List<String>> probeFrom(NodeId agent, NodeId member) {

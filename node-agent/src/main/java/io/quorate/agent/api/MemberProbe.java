@@ -4,10 +4,13 @@ import io.quorate.agent.config.Address;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.monitor.LastWalMessage;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.transport.HostName;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,7 +27,15 @@ import java.util.function.Supplier;
  * @param threads runs the checks that block
  * @param timeout how long the member's agent and server have to respond
  */
-record MemberProbe(NodeId self, Supplier<ClusterView> views, Executor threads, Duration timeout) {
+record MemberProbe(NodeId self, Supplier<ClusterView> views, Receiver receiver, Executor threads, Duration timeout) {
+    private static final Duration POLL = Duration.ofMillis(250);
+
+    /** Reads what this node's WAL receiver has last had from a member. */
+    @FunctionalInterface
+    interface Receiver {
+        Optional<LastWalMessage> lastFrom(NodeId member) throws IOException;
+    }
+
     /** Returns a description of each response, and of each check that could not be made. */
     CompletableFuture<List<String>> objections(Member member) {
         ClusterView view = views.get();
@@ -59,7 +70,38 @@ record MemberProbe(NodeId self, Supplier<ClusterView> views, Executor threads, D
                         found.add(self + " still receives WAL from " + member.id());
                     }
                     return found;
-                });
+                })
+                .thenComposeAsync(
+                        found -> found.isEmpty()
+                                ? awaitKeepalive(member, Optional.empty(), Deadline.in(LastWalMessage.LONGEST_SILENCE))
+                                : CompletableFuture.completedFuture(found),
+                        threads);
+    }
+
+    /**
+     * Waits until the WAL receiver gets a message, is disconnected, or has missed a keepalive. An idle primary sends no WAL,
+     * and a frozen one keeps its connections. TCP ends the connection to a host that is off within seconds.
+     */
+    private CompletableFuture<List<String>> awaitKeepalive(
+            Member member, Optional<LastWalMessage> before, Deadline end) {
+        Optional<LastWalMessage> now;
+        try {
+            now = receiver.lastFrom(member.id());
+        } catch (IOException e) {
+            // A server that is down has no WAL receiver.
+            return CompletableFuture.completedFuture(
+                    before.isPresent() || receivedFrom(member).isPresent()
+                            ? List.of(self + " could not check its WAL receiver: " + e.getMessage())
+                            : List.of());
+        }
+        if (now.isPresent()
+                && before.isPresent()
+                && !now.get().time().equals(before.get().time())) {
+            return CompletableFuture.completedFuture(List.of(self + " still receives keepalives from " + member.id()));
+        }
+        return now.isEmpty() || now.get().age().compareTo(LastWalMessage.LONGEST_SILENCE) > 0 || end.hasPassed()
+                ? CompletableFuture.completedFuture(List.of())
+                : after(POLL).thenCompose(unused -> awaitKeepalive(member, now, end));
     }
 
     /** Probes every address of the host, because the program need not listen on all of them. */

@@ -9,6 +9,7 @@ import io.quorate.agent.decision.operator.TestCluster;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.os.NamedPool;
 import io.quorate.agent.peer.StatusBuilder;
+import io.quorate.agent.postgres.monitor.LastWalMessage;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.MemberKind;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -36,6 +38,8 @@ final class MemberProbeTest {
 
     private final ServerSocket listener = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
     private Supplier<TestCluster> cluster = () -> healthy().silent(A);
+
+    private MemberProbe.Receiver receiver = member -> Optional.empty();
 
     MemberProbeTest() throws IOException {
         closed.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
@@ -97,6 +101,25 @@ final class MemberProbeTest {
     }
 
     @Test
+    void keepalives_count_but_a_connection_without_them_does_not() {
+        AtomicLong polls = new AtomicLong();
+        receiver = member -> Optional.of(new LastWalMessage("time " + polls.incrementAndGet(), Duration.ZERO));
+        assertThat(probe(closed.getLocalPort(), closed.getLocalPort(), LONG).join())
+                .containsExactly("node-b still receives keepalives from node-a");
+
+        AtomicLong age = new AtomicLong();
+        receiver = member -> Optional.of(new LastWalMessage("time", Duration.ofSeconds(age.addAndGet(20))));
+        assertThat(probe(closed.getLocalPort(), closed.getLocalPort(), LONG).join())
+                .isEmpty();
+
+        receiver = member -> {
+            throw new IOException("timeout");
+        };
+        assertThat(probe(closed.getLocalPort(), closed.getLocalPort(), LONG).join())
+                .containsExactly("node-b could not check its WAL receiver: timeout");
+    }
+
+    @Test
     void a_check_that_fails_on_this_node_is_not_silence() {
         assertThat(PortProbe.objection(InetSocketAddress.createUnresolved("node-a", 5432), SHORT))
                 .hasValueSatisfying(text -> assertThat(text).startsWith("could not be checked"));
@@ -109,6 +132,6 @@ final class MemberProbeTest {
             TestCluster now = cluster.get();
             return new ClusterView(now.state(), now.statuses(), Duration.ofMillis(400));
         };
-        return new MemberProbe(B, views, threads.executor(), timeout).objections(member);
+        return new MemberProbe(B, views, receiver, threads.executor(), timeout).objections(member);
     }
 }
