@@ -4,9 +4,13 @@ import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.observation.StopLimit;
+import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.postgres.slots.SlotFiles;
 import io.quorate.agent.service.SlotWait;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -100,7 +104,11 @@ final class StopCommand implements Callable<Integer> {
         Duration wait = limit.isFixed()
                 ? Collections.min(List.of(SLOT_WAIT, limit.time().dividedBy(2)))
                 : SLOT_WAIT;
-        Optional<String> loss = SlotWait.request(agent.directories().state(), wait, out::println);
+        Optional<String> loss = SlotWait.request(
+                agent.directories().state(),
+                wait,
+                agent.postgres().filter(server -> mayServeSlots(server.data())).isPresent(),
+                out::println);
         if (loss.isPresent() && !acceptsSlotLoss) {
             out.println("the node was not stopped, because " + loss.get()
                     + "; run 'clusterctl slot protect' for the slot, or add --accept-slot-loss");
@@ -109,5 +117,14 @@ final class StopCommand implements Callable<Integer> {
         loss.ifPresent(reason -> out.println("warning: stopping although " + reason));
         boolean isStopped = context.dataDirectories().stop(agent, limit, out::println);
         return (isStopped ? AgentExit.OK : AgentExit.PRECONDITION).code();
+    }
+
+    private static boolean mayServeSlots(Path data) {
+        try {
+            return !Files.notExists(data.resolve("postmaster.pid"))
+                    && !new SlotFiles(data, DurableFiles.ofAgent()).userSlots().isEmpty();
+        } catch (IOException unknown) {
+            return true;
+        }
     }
 }

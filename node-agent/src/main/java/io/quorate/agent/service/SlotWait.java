@@ -1,7 +1,9 @@
 package io.quorate.agent.service;
 
 import io.quorate.agent.postgres.datadir.Deadline;
+import java.io.EOFException;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
@@ -47,21 +49,40 @@ public final class SlotWait {
     }
 
     /**
-     * Asks the local agent to wait, and returns why protected slots would still be lost. The result is empty if no agent
-     * of this version responds, because a node must always be able to stop then.
+     * Asks the local agent to wait, and returns why protected slots would still be lost. An agent that does not
+     * answer in time is such a reason. Without an agent there is only a warning, because no switchover follows.
+     *
+     * @param hasSlots false if this node runs no server with slots, so that a missing answer does not matter
      */
-    public static Optional<String> request(Path stateDirectory, Duration limit, Consumer<String> progress) {
+    public static Optional<String> request(
+            Path stateDirectory, Duration limit, boolean hasSlots, Consumer<String> progress) {
+        return request(stateDirectory, limit, MARGIN, hasSlots, progress);
+    }
+
+    static Optional<String> request(
+            Path stateDirectory, Duration limit, Duration margin, boolean hasSlots, Consumer<String> progress) {
         UnixDomainSocketAddress address = UnixDomainSocketAddress.of(StopListener.socketPath(stateDirectory));
         try (TimedLines agent = new TimedLines(SocketChannel.open(address))) {
             agent.write(REQUEST + limit.toSeconds());
-            Optional<String> line = agent.next(MARGIN);
+            Optional<String> line = agent.next(margin);
             while (line.filter(text -> text.startsWith(NodeStopRequest.PROGRESS))
                     .isPresent()) {
                 progress.accept(line.get().substring(NodeStopRequest.PROGRESS.length()));
-                line = agent.next(MARGIN);
+                line = agent.next(margin);
+            }
+            if (line.isEmpty()) {
+                throw new EOFException("the agent closed the connection");
             }
             return line.filter(text -> text.startsWith(REQUEST)).map(text -> text.substring(REQUEST.length()));
+        } catch (SocketTimeoutException silent) {
+            return hasSlots
+                    ? Optional.of("the agent did not report in time whether the replication slots have usable copies")
+                    : Optional.empty();
         } catch (IOException noAgent) {
+            if (hasSlots) {
+                progress.accept(
+                        "warning: the replication slots were not checked, because no agent answered; if this is the primary, a slot without a usable copy is lost");
+            }
             LOG.atDebug().setCause(noAgent).log("could not ask an agent about the replication slots");
             return Optional.empty();
         }

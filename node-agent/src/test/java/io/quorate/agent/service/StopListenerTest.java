@@ -185,7 +185,7 @@ class StopListenerTest {
                 Optional.of("no copy").filter(reason -> checks.incrementAndGet() < 3),
                 List.of("slot other is not protected")));
 
-        assertThat(SlotWait.request(state, LIMIT, messages::add)).isEmpty();
+        assertThat(SlotWait.request(state, LIMIT, true, messages::add)).isEmpty();
 
         assertThat(messages).containsExactly("waiting, because no copy", "warning: slot other is not protected");
         assertThat(requests).isEmpty();
@@ -194,12 +194,13 @@ class StopListenerTest {
     @Test
     void a_wait_for_slots_returns_the_obstacle_that_remains() throws IOException {
         listener.checkSlotsWith(() -> new SlotWait.Risk(Optional.of("no copy"), List.of()));
-        assertThat(SlotWait.request(state, Duration.ZERO, messages::add)).contains("no copy");
+        assertThat(SlotWait.request(state, Duration.ZERO, true, messages::add)).contains("no copy");
 
         listener.close();
-        assertThat(SlotWait.request(state, Duration.ZERO, messages::add))
+        assertThat(SlotWait.request(state, Duration.ZERO, true, messages::add))
                 .as("without an agent")
                 .isEmpty();
+        assertThat(messages).singleElement().asString().startsWith("warning: the replication slots were not checked");
     }
 
     @Test
@@ -208,7 +209,22 @@ class StopListenerTest {
             throw new IOException("could not list the replication slots");
         });
 
-        assertThat(SlotWait.request(state, Duration.ZERO, messages::add))
+        assertThat(SlotWait.request(state, Duration.ZERO, true, messages::add))
                 .contains("could not list the replication slots");
+    }
+
+    @Test
+    void a_silent_agent_is_an_obstacle_only_on_a_node_with_slots() {
+        CompletableFuture<SlotWait.Risk> answer = new CompletableFuture<>();
+        listener.checkSlotsWith(answer::join);
+        Duration margin = Duration.ofMillis(50);
+        try {
+            assertThat(SlotWait.request(state, Duration.ZERO, margin, true, messages::add))
+                    .isPresent();
+            assertThat(SlotWait.request(state, Duration.ZERO, margin, false, messages::add))
+                    .isEmpty();
+        } finally {
+            answer.complete(SlotWait.Risk.NONE);
+        }
     }
 }
