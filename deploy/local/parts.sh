@@ -87,7 +87,7 @@ parts_by_subject() {
     needs_root=yes prepare='ensure vde-switch vde-wirefilter' slow_part sites SitesIT
     slow_part "read replicas" ReadReplicaIT,ListenerChangesIT
     needs_root=yes slow_part "standby clusters" 'StandbyCluster*IT,SourceAccessIT,InheritedRulesIT'
-    slow_part "logical consumers" SubscriberIT
+    slow_part "logical consumers" SubscriberIT,SlotPlaceholdersIT
     prepare='ensure haproxy' test_part "logical consumers with PostgreSQL 17" deploy DebeziumIT -Dpostgres.version=17
     needs_root=yes prepare='ensure apt-utils createrepo-c dnf gnupg iproute2 jq rpm tini' test_part "signed packages" deploy SignedPackagesIT -Psbom
     slow_part "agent upgrades" RollingUpgradeIT

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -73,6 +74,45 @@ class StandbyClusterOperationsIT {
         assertThat(standby.succeed("policy show")).contains("policy 1 is active");
         assertRefused(setup + " --stanza west", "--take-over");
         succeed(standby, setup + " --stanza west --take-over --yes", "backup now");
+    }
+
+    @Test
+    void both_clusters_block_the_name_of_a_logical_slot_after_a_site_switchover() throws IOException {
+        HostedCluster east = new HostedCluster(hosts, "east", List.of("n2"));
+        String slots = "SELECT slot_type FROM pg_replication_slots";
+        String demote = "standby-cluster demote --yes --source host=";
+        source.create("");
+        source.awaitPrimary();
+        succeed(source, "settings set wal_level=logical", "restart --pending --in-place --yes");
+        east.create("--source 'host=" + source.addresses() + " password=" + source.password("replication") + "'");
+        east.awaitFollowing();
+        sql("n1", "SELECT pg_create_logical_replication_slot('feed', 'pgoutput')");
+
+        assertThat(source.run(demote + east.addresses()).output()).contains("--accept-slot-loss to drop feed");
+        hosts.awaitThat(
+                "the slot is recorded",
+                Incident.STREAMS,
+                () -> Files.exists(east.state("n1").resolve("postgres/seen_slots.txt")));
+        succeed(source, demote + east.addresses() + " --accept-slot-loss");
+        succeed(east, "standby-cluster promote");
+
+        assertThat(sql("n2", slots)).isEqualTo("physical");
+        east.await("reports the loss", status -> status.hasProblem("slot_data_lost", "feed"));
+        source.awaitFollowing();
+        assertThat(sql("n1", slots)).isEqualTo("physical");
+        succeed(east, demote + source.addresses());
+        succeed(source, "standby-cluster promote");
+        source.await("reports the loss", status -> status.hasProblem("slot_data_lost", "feed"));
+        sql("n1", "SELECT pg_drop_replication_slot('feed')");
+        source.await("has no problem", status -> !status.hasProblem("slot_data_lost", ""));
+    }
+
+    private String sql(String host, String query) {
+        return hosts.type(
+                        host,
+                        "psql -XAt -h \"$(sed -n 5p $QUORATE_POSTGRES_DATA/postmaster.pid)\" -U postgres -c \"" + query
+                                + "\"")
+                .checkedOutput();
     }
 
     private void changeMembers() {

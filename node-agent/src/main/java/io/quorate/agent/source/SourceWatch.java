@@ -1,5 +1,6 @@
 package io.quorate.agent.source;
 
+import io.quorate.agent.decision.source.SourceHost;
 import io.quorate.agent.decision.source.SourceSurvey;
 import io.quorate.agent.events.Journal;
 import io.quorate.agent.events.Note;
@@ -9,9 +10,11 @@ import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.os.PeriodicTask;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
+import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.UpstreamConfig;
+import io.quorate.agent.postgres.slots.SeenSlots;
 import io.quorate.common.EventCode;
 import io.quorate.common.ProblemCode;
 import io.quorate.consensus.command.SourceCommand;
@@ -127,6 +130,7 @@ final class SourceWatch implements AutoCloseable {
                             Files.isDirectory(context.files().wal())
                                     ? context.conflictWithSource().stream().toList()
                                     : List.of());
+            recordLogicalSlots(survey, hosts);
             if (state.isFollowing() && survey.problem().isEmpty()) {
                 advanceSlot(
                         view,
@@ -185,6 +189,23 @@ final class SourceWatch implements AutoCloseable {
                     EventCode.SOURCE_CHANGED,
                     "the cluster follows the source host " + server.address() + " on timeline "
                             + server.position().timeline()));
+        }
+    }
+
+    /** Reads the slots of the host from which this epoch streams, because they cannot be read once the source is off. */
+    private void recordLogicalSlots(SourceSurvey survey, SourceProbe hosts) throws IOException, SQLException {
+        ClusterState state = survey.view().state();
+        for (SourceHost host : survey.hosts()) {
+            if (state.isFollowing()
+                    && host instanceof SourceHost.Known known
+                    && state.sourceServer().filter(known.server()::isSameStream).isPresent()) {
+                new SeenSlots(context)
+                        .followSource(
+                                hosts.session(known.server().address()),
+                                known.server().isPrimary(),
+                                state.lastEpoch(),
+                                Deadline.in(INTERVAL));
+            }
         }
     }
 

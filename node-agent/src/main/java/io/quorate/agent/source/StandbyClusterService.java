@@ -120,7 +120,9 @@ public final class StandbyClusterService extends StandbyClusterServiceGrpc.Stand
                             ? asked.with(SourceLogin.UNSPECIFIED)
                             : asked;
             commands.requireFormat(SourceCommand.formatOf(source));
-            return new DemotionCheck(survey(server, state, asked), source, request.getAcceptSlotLoss())
+            SourceSurvey survey = survey(server, state, asked);
+            return new DemotionCheck(
+                            survey, source, request.getAcceptSlotLoss(), DemotedSlots.list(server, survey.view()))
                     .run()
                     .withFindings(describe(source))
                     .limitedTo(request.getConfirmedPlan());

@@ -10,6 +10,7 @@ import io.quorate.agent.observation.SeenStatus;
 import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.SourceServer;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
@@ -25,8 +26,9 @@ record SimSource(World world, World other) {
 
     void demote() {
         survey(anyHost())
-                .flatMap(survey ->
-                        new DemotionCheck(survey, other.asSource(), false).run().command())
+                .flatMap(survey -> new DemotionCheck(survey, other.asSource(), false, Optional.of(List.of()))
+                        .run()
+                        .command())
                 .ifPresent(this::propose);
     }
 

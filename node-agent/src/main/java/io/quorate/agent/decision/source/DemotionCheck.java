@@ -16,8 +16,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Decides whether the cluster may begin to follow the surveyed hosts. This class has no side effects. */
-public record DemotionCheck(SourceSurvey survey, Source source, boolean acceptsSlotLoss) {
+/**
+ * Decides whether the cluster may begin to follow the surveyed hosts. This class has no side effects.
+ *
+ * @param slots the logical slots that the primary has now or, without a primary, that this node knows of; empty if the
+ *     primary could not be asked
+ */
+public record DemotionCheck(SourceSurvey survey, Source source, boolean acceptsSlotLoss, Optional<List<String>> slots) {
     public RoleChange run() {
         ClusterView view = survey.view();
         ClusterState state = view.state();
@@ -33,8 +38,18 @@ public record DemotionCheck(SourceSurvey survey, Source source, boolean acceptsS
         if (refusal.isPresent()) {
             return RoleChange.of(Verdict.REFUSED, refusal.get(), findings);
         }
+        if (slots.isEmpty() && !acceptsSlotLoss) {
+            return RoleChange.of(
+                    Verdict.NOT_YET,
+                    "could not list the primary's logical replication slots: see 'clusterctl status', or add --accept-slot-loss",
+                    findings);
+        }
         SourceCommand command = new SourceCommand.Follow(state.lastEpoch(), source, primary.isPresent());
         logicalSlots().forEach(slot -> findings.add("the logical replication slot " + slot + " is dropped"));
+        if (!logicalSlots().isEmpty() && survey.known().anyMatch(host -> !host.isManaged())) {
+            findings.add(
+                    "warning: a server without Quorate does not block the names of these slots: stop their consumers, or they can create them again and miss changes");
+        }
         if (primary.isPresent()) {
             return RoleChange.accepted(
                     command,
@@ -81,17 +96,18 @@ public record DemotionCheck(SourceSurvey survey, Source source, boolean acceptsS
                                 + Wording.list(logicalSlots()));
     }
 
-    /** Returns the primary's logical slots, or the copies on all nodes if no primary has checked its slots in this epoch. */
+    /** Returns the slots that the demotion drops. Unless the primary has listed them, those that any node has reported count too. */
     private List<String> logicalSlots() {
         ClusterView view = survey.view();
-        return view.primary()
-                .flatMap(this::slotsOf)
-                .filter(report -> report.epoch().equals(view.state().lastEpoch()))
-                .map(Stream::of)
-                .orElseGet(() -> view.state().members().keySet().stream().flatMap(node -> slotsOf(node).stream()))
+        if (view.primary().isPresent() && slots.isPresent()) {
+            return slots.get();
+        }
+        Stream<String> reported = view.state().members().keySet().stream()
+                .flatMap(node -> slotsOf(node).stream())
                 .flatMap(report -> report.slots().stream())
                 .filter(slot -> !slot.plugin().isEmpty() && slot.status() != SlotReport.Status.LOST)
-                .map(SlotReport.Slot::name)
+                .map(SlotReport.Slot::name);
+        return Stream.concat(slots.orElse(List.of()).stream(), reported)
                 .distinct()
                 .toList();
     }

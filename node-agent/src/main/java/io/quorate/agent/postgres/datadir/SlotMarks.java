@@ -23,6 +23,9 @@ import java.util.TreeSet;
 public final class SlotMarks {
     /** The mark of an invalid slot: its consumer would miss changes, or encounter WAL that cannot be decoded. */
     private static final String INVALID = "unsound";
+    /** The start of the mark of a lost slot without a placeholder, which the epoch follows. */
+    private static final String MISSING = "missing ";
+
     /** The key under which the latest known settings version is stored. It is not a valid slot name. */
     private static final String VERSION = ".";
 
@@ -75,6 +78,14 @@ public final class SlotMarks {
 
     public synchronized void markValid(String slot, Epoch epoch) throws IOException {
         put(slot, text(epoch), epoch);
+    }
+
+    public synchronized void markMissing(String slot, Epoch epoch) throws IOException {
+        put(slot, MISSING + text(epoch));
+    }
+
+    public synchronized boolean isMissing(String slot, Epoch epoch) throws IOException {
+        return (MISSING + text(epoch)).equals(all().get(slot));
     }
 
     public synchronized void markInvalid(String slot) throws IOException {

@@ -11,6 +11,7 @@ import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.RefusedByServer;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.slots.SeenSlots;
 import io.quorate.agent.postgres.slots.SlotFiles;
 import io.quorate.agent.postgres.slots.StandbySlots;
 import io.quorate.consensus.model.WalPosition;
@@ -20,6 +21,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 
 /** Points a running standby at an upstream. {@link WalReceiverStop} disconnects it from one. */
 public final class UpstreamSwitch {
@@ -109,7 +111,7 @@ public final class UpstreamSwitch {
      * they need, and nothing would advance them. PostgreSQL cannot drop a synchronized slot while it runs.
      */
     private boolean dropSlotsAfterDemotion(Deadline deadline)
-            throws IOException, OperationFailed, InterruptedException {
+            throws IOException, SQLException, OperationFailed, InterruptedException {
         Path done = context.files().state().resolve("slots_dropped_after_epoch.txt");
         String epoch = context.cluster()
                 .standby()
@@ -122,12 +124,16 @@ public final class UpstreamSwitch {
         SlotFiles slots = new SlotFiles(context.files().data(), context.writer());
         boolean hasSlots = !slots.userSlots().isEmpty();
         context.writer().write(context.files().slotSynchronization(), "");
+        SeenSlots seen = new SeenSlots(context);
+        Set<String> lost = Set.of();
         if (hasSlots) {
             new ServerStop(context).run(deadline);
+            lost = seen.beforeDemotion();
             slots.dropAll();
             new ServerStart(context).run(Deadline.in(StandbyRestart.REPLAY_STALL_TIMEOUT));
         }
         context.writer().write(done, epoch);
+        seen.block(lost, Deadline.in(AFTER_RESTART));
         return hasSlots;
     }
 

@@ -66,6 +66,14 @@ public final class ConsumerSlots {
         }
     }
 
+    /** Returns the names of the server's logical slots that still have their position. */
+    public static List<String> logicalNames(ServerSession session) throws SQLException {
+        return ReplicationSlot.readAll(session).values().stream()
+                .filter(slot -> slot.isLogical() && !slot.isLost())
+                .map(ReplicationSlot::name)
+                .toList();
+    }
+
     private static boolean hasSlots(ServerContext context) throws IOException {
         try {
             return !new SlotFiles(context.files().data(), context.writer())
@@ -116,8 +124,19 @@ public final class ConsumerSlots {
                         .forEach(losses::add);
                 configurePrimary(session, epoch, others);
             } else if (primary.isPresent()) {
+                List<String> lost = others.stream()
+                        .flatMap(Optional::stream)
+                        .filter(report -> report.epoch().equals(primary.get().epoch()))
+                        .flatMap(report -> report.names(Status.LOST).stream())
+                        .toList();
                 context.problems()
-                        .slots(copies.follow(session, observation, wanted, primary.get(), Deadline.in(limit)));
+                        .slots(copies.follow(session, observation, wanted, lost, primary.get(), Deadline.in(limit)));
+                if (observation.replayDelay().isPresent()
+                        && ReplicationSlot.readAll(session).values().stream().anyMatch(ReplicationSlot::isSynced)) {
+                    problems.add(
+                            "this delayed standby has copies of failover slots, which retain WAL: run 'clusterctl restart "
+                                    + context.settings().node() + "' to remove them");
+                }
             }
         } catch (SQLException | OperationFailed e) {
             throw new IOException("could not synchronize replication slots: " + e.getMessage(), e);
@@ -155,7 +174,7 @@ public final class ConsumerSlots {
         seen.replaceLost(session, epoch);
         List<Slot> slots = new ArrayList<>();
         Map<String, ReplicationSlot> present = ReplicationSlot.readAll(session);
-        List<String> lost = seen.withoutPlaceholder(present.keySet(), wanted, epoch);
+        List<String> lost = seen.withoutPlaceholder(present, wanted, epoch);
         for (String name : lost) {
             slots.add(
                     new Slot(

@@ -100,7 +100,13 @@ final class PermanentSlots {
                 continue;
             }
             boolean isNew = !context.slotMarks().slots().contains(slot.name());
-            context.slotMarks().markValid(slot.name(), epoch);
+            ReplicationSlot here = ReplicationSlot.readAll(session).get(slot.name());
+            if (slot.isLogical() && here == null) {
+                // No slot was free for the placeholder. The next check drops a slot that the consumer creates again.
+                context.slotMarks().markInvalid(slot.name());
+            } else {
+                context.slotMarks().markValid(slot.name(), epoch);
+            }
             Slot healthy = new Slot(
                     slot.name(),
                     slot.database(),
@@ -108,7 +114,7 @@ final class PermanentSlots {
                     Status.PROTECTED,
                     recreated.getOrDefault(slot.name(), ""));
             Optional<String> loss =
-                    slot.isLogical() ? checkLogical(session, slot, isNative, isNew, problems) : Optional.empty();
+                    slot.isLogical() ? checkLogical(session, slot, here, isNative, isNew, problems) : Optional.empty();
             slots.add(loss.map(what -> healthy.with(
                             Status.LOST, what + "; run 'clusterctl settings set --remove-slot " + slot.name() + "'"))
                     .orElse(healthy));
@@ -117,9 +123,13 @@ final class PermanentSlots {
     }
 
     private Optional<String> checkLogical(
-            ServerSession session, PermanentSlot slot, boolean isNative, boolean isNew, List<String> problems)
+            ServerSession session,
+            PermanentSlot slot,
+            @Nullable ReplicationSlot here,
+            boolean isNative,
+            boolean isNew,
+            List<String> problems)
             throws SQLException {
-        ReplicationSlot here = ReplicationSlot.readAll(session).get(slot.name());
         if (here == null) {
             return SlotLoss.missing(slot.name());
         }

@@ -134,16 +134,19 @@ record ReplicationSlot(
      * Users can create more slots than {@link #capacityProblem} allows, so only the present nodes' slots stay free.
      */
     static void createPlaceholder(ServerContext context, ServerSession session, String name) throws SQLException {
+        if (!readAll(session).containsKey(name) && fitsPlaceholder(context, session)) {
+            session.rows("SELECT slot_name FROM pg_create_physical_replication_slot(?)", name);
+        }
+    }
+
+    static boolean fitsPlaceholder(ServerContext context, ServerSession session) throws SQLException {
         Set<String> present = readAll(session).keySet();
         long standbys = context.cluster()
                 .get()
                 .map(state ->
                         state.members().values().stream().filter(Member::isData).count() - 1)
                 .orElse((long) SettingsRules.OWN_SLOTS);
-        long free = maximum(session) - Math.max(present.size(), countForeign(present) + standbys);
-        if (!present.contains(name) && free > 0) {
-            session.rows("SELECT slot_name FROM pg_create_physical_replication_slot(?)", name);
-        }
+        return maximum(session) > Math.max(present.size(), countForeign(present) + standbys);
     }
 
     /** Returns true if the slot's position is not beyond the given end of the WAL. */

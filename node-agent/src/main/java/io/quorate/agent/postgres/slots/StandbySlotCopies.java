@@ -65,12 +65,13 @@ final class StandbySlotCopies {
     }
 
     /** The sessions of one check, and the {@code catalog_xmin} that the primary retains for this standby. */
-    private record Check(ServerSession session, ServerSession primary, Optional<Integer> feedback) {}
+    private record Check(ServerSession session, ServerSession primary, Optional<Integer> feedback, boolean isDelayed) {}
 
     SlotReport follow(
             ServerSession session,
             SessionObservation observation,
             List<PermanentSlot> wanted,
+            List<String> lost,
             Upstream upstream,
             Deadline deadline)
             throws IOException, SQLException, OperationFailed {
@@ -90,7 +91,15 @@ final class StandbySlotCopies {
                             ReplicationSlot.readAll(primary).get(context.ownSlot()))
                     .flatMap(ReplicationSlot::catalogXmin);
             Map<String, ReplicationSlot> originals = ReplicationSlot.readAll(primary);
-            copies = followAll(new Check(session, primary, feedback), originals, wanted);
+            copies = followAll(
+                    new Check(
+                            session,
+                            primary,
+                            feedback,
+                            observation.replayDelay().isPresent()),
+                    originals,
+                    wanted,
+                    lost);
             // The worker must also run to drop a copy. The feedback of a delayed standby would hold back vacuum for too
             // long.
             boolean isNeeded = originals.values().stream().anyMatch(ReplicationSlot::isUsableFailoverSlot)
@@ -115,7 +124,8 @@ final class StandbySlotCopies {
         return failedChecks.getOrDefault(slot, 0) < EAGER_CHECKS;
     }
 
-    private List<Slot> followAll(Check check, Map<String, ReplicationSlot> originals, List<PermanentSlot> wanted)
+    private List<Slot> followAll(
+            Check check, Map<String, ReplicationSlot> originals, List<PermanentSlot> wanted, List<String> lost)
             throws IOException, SQLException {
         List<Slot> copies = new ArrayList<>();
         for (PermanentSlot slot : wanted) {
@@ -126,8 +136,9 @@ final class StandbySlotCopies {
                 discard(check.session(), slot.name());
             }
         }
+        List<String> unblocked = seen.learnLosses(check.primary(), originals, wanted, lost);
         dropLeftovers(check.session(), originals);
-        for (ReplicationSlot original : seen.update(originals, wanted, followed, List.of())) {
+        for (ReplicationSlot original : seen.update(originals, wanted, followed, unblocked)) {
             if (original.isUsableFailoverSlot()) {
                 copies.add(follow(check, original, Optional.empty()));
             }
@@ -211,6 +222,9 @@ final class StandbySlotCopies {
     private String create(Check check, PermanentSlot slot, ReplicationSlot original, boolean hasBegun)
             throws IOException, SQLException {
         Optional<String> obstacle = hasBegun ? Optional.empty() : ReplicationSlot.capacityProblem(check.session());
+        if (check.isDelayed() && original.isFailover()) {
+            obstacle = Optional.of("a delayed standby gets no copies of failover slots");
+        }
         if (obstacle.isEmpty() && slot.isLogical() && !hasWalFor(check.session(), original)) {
             obstacle = Optional.of("its consumer lags so far behind that this node lacks some of the required WAL");
         }

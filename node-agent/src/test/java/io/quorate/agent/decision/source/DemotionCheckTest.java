@@ -23,6 +23,7 @@ class DemotionCheckTest {
     private static final SourceHost CAUGHT_UP = standby("s1", at(5, 10_000));
 
     private final TestCluster cluster = TestCluster.healthy();
+    private Optional<List<String>> slots = Optional.of(List.of());
 
     @Test
     void a_planned_demotion_needs_a_host_that_has_caught_up() {
@@ -54,7 +55,7 @@ class DemotionCheckTest {
         TestSurveys surveys = new TestSurveys();
         surveys.recorded(primary("s1", at(6, 1100)));
         assertThat(Stream.of(SILENT, primary("s1", at(6, 1200)), primary("s2", at(4, 900)))
-                        .map(host -> new DemotionCheck(surveys.of(host), ClusterStates.SOURCE, false)
+                        .map(host -> new DemotionCheck(surveys.of(host), ClusterStates.SOURCE, false, slots)
                                 .run()
                                 .verdict()))
                 .containsExactly(Verdict.ALREADY_DONE, Verdict.ALREADY_DONE, Verdict.ACCEPTED);
@@ -72,20 +73,21 @@ class DemotionCheckTest {
     }
 
     @Test
-    void the_loss_of_a_logical_slot_must_be_accepted() {
-        SlotReport slots = new SlotReport(
-                TestCluster.EPOCH,
-                List.of(new SlotReport.Slot("changes", "app", "pgoutput", SlotReport.Status.PROTECTED, "")));
-        cluster.reports(StatusBuilder.primary("node-a").remarks(Remarks.NONE.withSlots(Optional.of(slots))));
+    void the_loss_of_a_logical_slot_must_be_accepted_although_no_node_has_reported_it() {
+        slots = Optional.empty();
+        assertThat(check(CAUGHT_UP).verdict()).isEqualTo(Verdict.NOT_YET);
+        slots = Optional.of(List.of("changes"));
         assertThat(check(CAUGHT_UP).reason()).contains("--accept-slot-loss to drop changes");
-        assertThat(new DemotionCheck(new SourceSurvey(cluster.view(), List.of(CAUGHT_UP)), ClusterStates.SOURCE, true)
+        assertThat(new DemotionCheck(
+                                new SourceSurvey(cluster.view(), List.of(CAUGHT_UP)), ClusterStates.SOURCE, true, slots)
                         .run()
                         .verdict())
                 .isEqualTo(Verdict.ACCEPTED);
     }
 
     @Test
-    void a_copy_on_a_standby_counts_until_the_primary_has_reported_its_slots() {
+    void a_copy_on_a_standby_counts_until_the_primary_has_listed_its_slots() {
+        slots = Optional.empty();
         SlotReport copies = new SlotReport(
                 TestCluster.EPOCH,
                 List.of(new SlotReport.Slot("changes", "app", "pgoutput", SlotReport.Status.PROTECTED, "")));
@@ -93,12 +95,12 @@ class DemotionCheckTest {
         cluster.reports(StatusBuilder.primary("node-a").remarks(Remarks.NONE.withSlots(Optional.of(SlotReport.NONE))));
         assertThat(check(CAUGHT_UP).reason()).endsWith("--accept-slot-loss to drop changes");
 
-        SlotReport dropped = new SlotReport(TestCluster.EPOCH, List.of());
-        cluster.reports(StatusBuilder.primary("node-a").remarks(Remarks.NONE.withSlots(Optional.of(dropped))));
+        slots = Optional.of(List.of());
         assertThat(check(CAUGHT_UP).verdict()).isEqualTo(Verdict.ACCEPTED);
     }
 
     private RoleChange check(SourceHost... hosts) {
-        return new DemotionCheck(new SourceSurvey(cluster.view(), List.of(hosts)), ClusterStates.SOURCE, false).run();
+        return new DemotionCheck(new SourceSurvey(cluster.view(), List.of(hosts)), ClusterStates.SOURCE, false, slots)
+                .run();
     }
 }
