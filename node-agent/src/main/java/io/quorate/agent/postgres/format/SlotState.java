@@ -39,16 +39,21 @@ public final class SlotState {
     public static Optional<byte[]> asSynchronized(byte[] state) {
         byte[] changed = state.clone();
         ByteBuffer fields = ByteBuffer.wrap(changed).order(ByteOrder.nativeOrder());
-        if (state.length != SIZE_WITH_FAILOVER
-                || fields.getInt(VERSION) != VERSION_WITH_FAILOVER
-                || fields.getInt(CHECKSUM) != checksum(state)
-                || state[FAILOVER] == 0
-                || state[SYNCED] != 0) {
+        if (!isFailover(state) || state[SYNCED] != 0) {
             return Optional.empty();
         }
         changed[SYNCED] = 1;
         fields.putInt(CHECKSUM, checksum(changed));
         return Optional.of(changed);
+    }
+
+    /** Returns true for the intact file of a failover slot. */
+    public static boolean isFailover(byte[] state) {
+        ByteBuffer fields = ByteBuffer.wrap(state).order(ByteOrder.nativeOrder());
+        return state.length == SIZE_WITH_FAILOVER
+                && fields.getInt(VERSION) == VERSION_WITH_FAILOVER
+                && fields.getInt(CHECKSUM) == checksum(state)
+                && state[FAILOVER] != 0;
     }
 
     private static int checksum(byte[] state) {

@@ -1,14 +1,19 @@
 package io.quorate.agent.postgres.slots;
 
 import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.postgres.config.EpochSetting;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SettingsRules;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.agent.postgres.format.SlotState;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.WalSegments;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.PermanentSlot;
 import java.io.IOException;
@@ -172,15 +177,45 @@ public final class SlotCopies {
      */
     public void install(Deadline deadline) throws InterruptedException {
         try {
-            installStaged(deadline);
-            new SlotFiles(context.files().data(), context.writer()).markFailoverSlotsSynchronized();
-        } catch (IOException | RuntimeException e) {
+            List<String> staged = staged(context.files());
+            installStaged(staged, deadline);
+            SlotFiles slots = new SlotFiles(context.files().data(), context.writer());
+            slots.markFailoverSlotsSynchronized();
+            dropCopiesIfDelayed(slots, staged, deadline);
+        } catch (IOException | OperationFailed | RuntimeException e) {
             logCopyFailure(e);
         }
     }
 
-    private void installStaged(Deadline deadline) throws IOException, InterruptedException {
-        List<String> staged = staged(context.files());
+    /**
+     * Drops a delayed standby's copies of failover slots, which it can neither advance nor drop while it runs. A primary
+     * also starts in recovery, so a slot counts as a copy only if it was staged or the server last followed another node.
+     */
+    private void dropCopiesIfDelayed(SlotFiles slots, List<String> staged, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        for (String name : slots.userSlots()) {
+            if (slots.isFailover(name) && (staged.contains(name) || hasFollowedAnotherNode())) {
+                if (context.programs()
+                        .configured("recovery_min_apply_delay", deadline)
+                        .equals("0")) {
+                    return;
+                }
+                slots.drop(name);
+            }
+        }
+    }
+
+    private boolean hasFollowedAnotherNode() throws IOException {
+        Epoch last = EpochSetting.lastIn(context.files().epoch());
+        return context.cluster()
+                .get()
+                .flatMap(ClusterState::primary)
+                .filter(primary -> primary.epoch().equals(last)
+                        && !primary.holder().equals(context.settings().node()))
+                .isPresent();
+    }
+
+    private void installStaged(List<String> staged, Deadline deadline) throws IOException, InterruptedException {
         int availableSlots = staged.isEmpty() ? 0 : availableSlots(deadline);
         for (String slot : staged) {
             Path directory = slots().resolve(slot);
@@ -234,9 +269,11 @@ public final class SlotCopies {
      */
     private int availableSlots(Deadline deadline) throws IOException, InterruptedException {
         try {
-            boolean isLogical =
-                    context.programs().configured("wal_level", deadline).equals(SettingsRules.LOGICAL);
-            return isLogical
+            boolean canDecode = DataDirectoryProbe.majorVersion(context.files().data())
+                            .filter(MajorVersions::decodesAtReplicaLevel)
+                            .isPresent()
+                    || context.programs().configured("wal_level", deadline).equals(SettingsRules.LOGICAL);
+            return canDecode
                     ? Integer.parseInt(context.programs().configured("max_replication_slots", deadline))
                             - SettingsRules.OWN_SLOTS
                             - ReplicationSlot.countForeign(namesIn(slots()))

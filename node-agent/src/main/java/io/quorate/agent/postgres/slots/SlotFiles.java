@@ -96,4 +96,9 @@ public final class SlotFiles {
         Path file = directory.resolve(name).resolve("state");
         return Files.exists(file) && SlotState.isPhysical(Files.readAllBytes(file));
     }
+
+    boolean isFailover(String name) throws IOException {
+        Path file = directory.resolve(name).resolve("state");
+        return Files.exists(file) && SlotState.isFailover(Files.readAllBytes(file));
+    }
 }

@@ -12,6 +12,7 @@ import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import io.quorate.agent.settings.NodeSettings;
+import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.PermanentSlot;
 import io.quorate.consensus.model.PostgresSettings;
@@ -213,6 +214,54 @@ class FailoverSlotsIT {
         assertThat(b.server().remarks().slots().orElseThrow().slots())
                 .singleElement()
                 .matches(copy -> copy.detail().contains("wal_level"));
+    }
+
+    @Test
+    void a_delayed_standby_starts_without_copies_but_a_primary_keeps_its_slots() throws IOException {
+        String delayed = "wal_level = logical\nrecovery_min_apply_delay = '1s'\n";
+        a.query(CREATE);
+        servers.makeStandby(b, a);
+        assertThat(b.query(IS_FAILOVER)).containsExactly("true");
+        ClusterState state = TestCluster.healthy().state();
+        a.done(a.server().stopFast(LIMIT));
+        a.done(a.server().startFenced(LIMIT));
+        servers.promote(a, state.lastEpoch().number());
+        b.done(b.server().follow(a.asUpstream(), LIMIT));
+
+        restartWith(b, delayed, state);
+        assertThat(b.query(IS_FAILOVER)).isEmpty();
+
+        restartWith(a, delayed, state);
+        assertThat(a.query(IS_FAILOVER)).containsExactly("true");
+    }
+
+    @Test
+    void a_delayed_clone_gets_no_copy() throws IOException {
+        a.query(CREATE);
+        Files.writeString(b.settings().userConfig(), "wal_level = logical\nrecovery_min_apply_delay = '1s'\n");
+
+        servers.makeStandby(b, a);
+
+        assertThat(b.query(IS_FAILOVER)).isEmpty();
+    }
+
+    @Test
+    void a_clone_of_version_19_gets_a_copy_at_the_wal_level_replica() throws IOException {
+        assumeThat(DataDirectoryProbe.majorVersion(a.settings().data()).orElseThrow())
+                .isGreaterThanOrEqualTo(19);
+        a.query(CREATE);
+        Files.writeString(b.settings().userConfig(), "wal_level = replica\n");
+
+        servers.makeStandby(b, a);
+
+        awaitCopy(a, b, () -> {});
+    }
+
+    private static void restartWith(TestServer node, String configuration, ClusterState state) throws IOException {
+        Files.writeString(node.settings().userConfig(), configuration);
+        node.server().context().cluster().set(state);
+        node.done(node.server().stopFast(LIMIT));
+        node.done(node.server().startFenced(LIMIT));
     }
 
     @Test
