@@ -611,6 +611,10 @@ public enum ProblemCode {
     FORMAT_HELD(ProblemSeverity.NOTE, "an operator holds back newer storage formats", Hint.NONE),
     DATABASE_NOT_DUMPED(ProblemSeverity.NOTE, "the newest dump omits a database", Hint.NONE),
     EXTERNAL_BACKUPS(ProblemSeverity.NOTE, "backups are started on the repository host", Hint.NONE),
+    TAKEOVER_UNCONFIRMED(
+            ProblemSeverity.NOTE,
+            "a restored cluster keeps all backups, because the old cluster may still need them",
+            Hint.of("if the old cluster is lost, run 'clusterctl backup setup --take-over'")),
     VERIFICATION_POSTPONED(
             ProblemSeverity.NOTE,
             "a backup verification was not possible",
@@ -711,6 +715,7 @@ public enum ProblemCode {
                     FORMAT_HELD,
                     DATABASE_NOT_DUMPED,
                     EXTERNAL_BACKUPS,
+                    TAKEOVER_UNCONFIRMED,
                     VERIFICATION_POSTPONED,
                     ARCHIVE_GAP_ACKNOWLEDGED -> true;
             default -> false;

@@ -5,6 +5,7 @@ import static io.quorate.client.settings.BackupLocation.ARCHIVE_MODE;
 
 import io.quorate.client.settings.BackupLocation;
 import io.quorate.client.settings.SettingsDraft;
+import io.quorate.common.InheritedBackups;
 import io.quorate.proto.v1.SettingsVersion;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -66,6 +67,7 @@ public record BackupSettings(SettingsDraft settings) {
         }
         BackupLocation after = BackupLocation.of(changed);
         if (requested.containsKey(TAKE_OVER)) {
+            changed.remove(InheritedBackups.PARAMETER);
             changed.put(TAKE_OVER, changed.getOrDefault(STANZA, cluster));
         } else if (!after.equals(before)) {
             changed.remove(TAKE_OVER);

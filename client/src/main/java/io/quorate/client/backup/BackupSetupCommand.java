@@ -116,7 +116,7 @@ public final class BackupSetupCommand implements Callable<Integer> {
     @Option(
             names = "--take-over",
             description =
-                    "After the promotion of a standby cluster, continue in the stanza of its former source, which must not write there again.")
+                    "After the promotion of a standby cluster, continue in the stanza of its former source, which must not write there again. After a restore without this option, let old backups and dumps expire.")
     private boolean takesOver;
 
     @Option(names = "--off", description = "Disable backups. The repository and the WAL archive are left unchanged.")

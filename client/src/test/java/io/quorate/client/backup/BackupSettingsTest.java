@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.client.settings.SettingsDraft;
+import io.quorate.common.InheritedBackups;
 import io.quorate.proto.v1.Parameter;
 import io.quorate.proto.v1.SettingsVersion;
 import java.io.IOException;
@@ -130,5 +131,17 @@ class BackupSettingsTest {
         assertThat(new BackupSettings(own).withoutStaleRestoreCommand(own)).isEqualTo(own);
         assertThat(new BackupSettings(off.with(old)).withoutStaleRestoreCommand(off))
                 .isEqualTo(off);
+    }
+
+    @Test
+    void only_a_confirmed_takeover_resumes_expiry() {
+        BackupSettings restored =
+                new BackupSettings(BackupSettings.of(BEFORE).with(Map.of(InheritedBackups.PARAMETER, "on"), "shop"));
+
+        assertThat(restored.with(Map.of(BackupSettings.REPOSITORY, "/mnt"), "shop")
+                        .parameters())
+                .containsKey(InheritedBackups.PARAMETER);
+        assertThat(restored.with(Map.of(BackupSettings.TAKE_OVER, ""), "shop").parameters())
+                .doesNotContainKey(InheritedBackups.PARAMETER);
     }
 }

@@ -296,6 +296,13 @@ class RestoreIT {
                         LONG,
                         () -> sql(next, "SELECT slot_name FROM pg_replication_slots")
                                 .equals("barman"));
+                next.awaitThat(
+                        "expiry is suspended",
+                        LONG,
+                        () -> next.run("clusterctl", "status").output().contains("restored without --take-over"));
+                next.succeed("clusterctl", "backup", "setup", "--take-over");
+                assertThat(next.succeed("clusterctl", "settings", "show").stdout())
+                        .doesNotContain("keep_inherited");
                 sql(next, "INSERT INTO t VALUES (2)");
                 String segment = sql(next, "SELECT pg_walfile_name(pg_switch_wal())");
                 next.awaitThat(

@@ -14,6 +14,7 @@ import io.quorate.agent.os.DaemonThreads;
 import io.quorate.agent.os.PeriodicTask;
 import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.common.InheritedBackups;
 import io.quorate.common.OperationKind;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
@@ -231,6 +232,13 @@ public final class BackupSchedule implements AutoCloseable {
         alarms.putAll(dumps.alarms(dumpPlan, now));
         List<Remark> notes = new ArrayList<>(findings.notes());
         notes.addAll(dumps.notes());
+        if (assignment.isPrimary()
+                && (plan.isPresent() || dumpPlan.isPresent())
+                && InheritedBackups.areKept(
+                        assignment.state().postgresSettings().settings().parameters())) {
+            notes.add(ProblemCode.TAKEOVER_UNCONFIRMED.remark(
+                    "no backup or dump expires, because the cluster was restored without --take-over"));
+        }
         verificationObstacle
                 .filter(why -> verifications.hasFailed() && !repository.isUnavailable())
                 .ifPresent(why -> notes.add(ProblemCode.VERIFICATION_POSTPONED.remark(why)));

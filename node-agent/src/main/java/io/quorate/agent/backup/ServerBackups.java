@@ -32,6 +32,7 @@ import io.quorate.agent.postgres.progress.Checkpoints;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.agent.postgres.wal.WalSegments;
+import io.quorate.common.InheritedBackups;
 import io.quorate.common.Remark;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
@@ -310,6 +311,9 @@ public final class ServerBackups {
             }
             if (isExpirySuspended(made.system())) {
                 return Optional.of(done + "; no backup expires until a verification succeeds");
+            }
+            if (InheritedBackups.areKept(context.shared().recorded().settings().parameters())) {
+                return Optional.of(done + "; no backup expires until you run 'clusterctl backup setup --take-over'");
             }
             tool.expire(after.info(), deadline);
             if (!tool.info(deadline).labels().equals(after.info().labels())) {

@@ -45,7 +45,7 @@ final class RestoreCommand implements Callable<Integer> {
     @Option(
             names = "--take-over",
             description =
-                    "Let the new cluster archive WAL and take backups in the stanza, because the old cluster is lost. Without this option or --drill, the command asks on a terminal. In a script it takes over with a warning, unless the old cluster is seen running.")
+                    "Let the new cluster archive WAL and take backups in the stanza, because the old cluster is lost. Without this option or --drill, the command asks on a terminal. In a script it takes over with a warning and expires no backup, unless the old cluster is seen running.")
     private boolean takesOver;
 
     @Option(

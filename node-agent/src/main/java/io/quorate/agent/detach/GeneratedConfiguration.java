@@ -12,6 +12,7 @@ import io.quorate.agent.postgres.datadir.ConfigLine;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.fetch.RestoreCommand;
+import io.quorate.common.InheritedBackups;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,6 +37,7 @@ record GeneratedConfiguration(ServerContext context, PostgresSettings settings) 
                 || name.startsWith(DumpPlan.PREFIX)
                 || name.equals(RestoreCommand.PARAMETER)
                 || name.equals(HbaText.WIDER_ACCESS_SETTING)
+                || name.equals(InheritedBackups.PARAMETER)
                 || name.equals(RepositoryTimeout.PARAMETER);
     }
 

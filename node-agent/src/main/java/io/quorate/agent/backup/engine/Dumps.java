@@ -8,6 +8,7 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;
+import io.quorate.common.InheritedBackups;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -127,7 +128,9 @@ public final class Dumps {
                 FileTree.remove(partial);
             }
         }
-        expire(time, outcome.failures().isEmpty());
+        if (!InheritedBackups.areKept(context.shared().recorded().settings().parameters())) {
+            expire(time, outcome.failures().isEmpty());
+        }
         if (!outcome.failures().isEmpty()) {
             throw new OperationFailed(summary(outcome.failures()) + "; the other databases are in " + made);
         }

@@ -14,8 +14,10 @@ import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.SettingsCopy;
 import io.quorate.agent.postgres.fetch.RestoreCommand;
+import io.quorate.common.InheritedBackups;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -57,15 +59,19 @@ final class StanzaTakeover {
         Optional<String> sign = before.isPresent() ? suspicion(before.get(), deadline) : Optional.empty();
         String stanza = "stanza \"" + plan.stanza() + "\"";
         if (use == StanzaUse.TAKE_OVER) {
+            keepInherited(data, false);
             sign.ifPresent(what -> warnings.accept("warning: the old cluster " + what
                     + ". Stop it before you start the agent, or two clusters write to " + stanza));
             report.accept("the new cluster takes over " + stanza);
             return true;
         }
         if (use == StanzaUse.UNSPECIFIED && sign.isEmpty()) {
-            warnings.accept("warning: the new cluster takes over " + stanza + ", and will archive WAL and expire"
-                    + " backups there. Add --take-over to confirm that. For a drill, do not start the agent: move "
-                    + context.files().data() + " away, and restore again with --drill");
+            keepInherited(data, true);
+            warnings.accept(
+                    "warning: the new cluster takes over " + stanza + ", and will archive WAL there. The restored"
+                            + " retention stays suspended until you run 'clusterctl backup setup --take-over'."
+                            + " For a drill, do not start the agent: move "
+                            + context.files().data() + " away, and restore again with --drill");
             return true;
         }
         sign.ifPresent(what -> warnings.accept("warning: the new cluster does not take over " + stanza
@@ -75,6 +81,22 @@ final class StanzaTakeover {
                 + " subscriptions are off. To keep the cluster, run 'clusterctl backup setup' and"
                 + " 'clusterctl settings set --reset max_logical_replication_workers'");
         return false;
+    }
+
+    /** Suspends or resumes expiry in the restored settings. An idle cluster that this host cannot reach looks like a lost one. */
+    private void keepInherited(Path data, boolean isKept) throws IOException {
+        Path file = new ServerFiles(data, context.files().state()).settingsCopy();
+        // A backup that Quorate did not take has no such file, and brings no backup schedule or retention with it.
+        if (Files.exists(file)) {
+            String others = ConfigText.lines(RawText.read(file)).stream()
+                    .filter(line -> !ConfigText.nameIn(line).equals(Optional.of(InheritedBackups.PARAMETER)))
+                    .collect(Collectors.joining());
+            context.writer()
+                    .write(
+                            file,
+                            RawText.bytes(others
+                                    + (isKept ? "\n" + ConfigText.setting(InheritedBackups.PARAMETER, "on") : "")));
+        }
     }
 
     /** Returns why the old cluster may be running. A failed check must not cost the restored data, and does not mean "no". */
@@ -128,6 +150,7 @@ final class StanzaTakeover {
         return ISOLATION.containsKey(name)
                 || name.equals("archive_library")
                 || name.equals(RestoreCommand.PARAMETER)
+                || name.equals(InheritedBackups.PARAMETER)
                 || name.startsWith(BackupPlan.PREFIX)
                 || name.startsWith(DumpPlan.PREFIX);
     }

@@ -2,6 +2,7 @@ package io.quorate.agent.backup.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.backup.ServerBackups;
 import io.quorate.agent.backup.engine.SuppliedData;
 import io.quorate.agent.backup.model.BackupPlan;
 import io.quorate.agent.backup.model.RecoveryTarget;
@@ -14,10 +15,13 @@ import io.quorate.agent.os.Programs;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.SettingsCopy;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.PostgresSettings;
+import io.quorate.consensus.model.SettingsVersion;
 import io.quorate.consensus.model.Timeline;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -32,6 +36,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -386,6 +391,39 @@ class FreshRestoreIT {
                 .isFalse();
 
         assertThat(warnings).hasSize(2).allMatch(line -> line.contains("may be running, because the check failed"));
+    }
+
+    @Test
+    @Tag("slow")
+    void no_inherited_backup_expires_until_the_takeover_is_confirmed() throws Exception {
+        String inherited = backUp("full");
+        Path data = Files.createDirectory(servers.root().resolve("restored"));
+        Path copy = Files.writeString(
+                data.resolve("quorate.settings"),
+                "backup.stanza = 'test'\nbackup.keep = '1'\nbackup.repository = '%s'\nbackup.config = '%s'\n"
+                        .formatted(repository, ownFile));
+        long version = 0;
+
+        for (StanzaUse use : List.of(StanzaUse.UNSPECIFIED, StanzaUse.TAKE_OVER)) {
+            assertThat(new StanzaTakeover(context(), plan, use, Deadline.in(LIMIT))
+                            .apply(data, line -> {}, line -> {}, Deadline.in(LIMIT)))
+                    .isTrue();
+            PostgresSettings restored = SettingsCopy.read(copy).orElseThrow();
+            origin.nodeSettings().recorded(new SettingsVersion(++version, restored, "ops", 1));
+
+            assertThat(new ServerBackups(origin.server().context())
+                            .runBackup(
+                                    BackupPlan.of(restored.parameters()).orElseThrow(),
+                                    Set.of(),
+                                    Optional.of("full"),
+                                    phase -> {},
+                                    LIMIT))
+                    .isPresent();
+
+            assertThat(Files.exists(repository.resolve("backup/test/" + inherited)))
+                    .as(use.name())
+                    .isEqualTo(use == StanzaUse.UNSPECIFIED);
+        }
     }
 
     private ServerContext context() {
