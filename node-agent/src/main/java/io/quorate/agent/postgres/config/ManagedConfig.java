@@ -5,6 +5,7 @@ import static io.quorate.agent.postgres.datadir.ConfigText.setting;
 import io.quorate.agent.postgres.InitdbConfig;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.datadir.ConfigText;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.common.LegacyText;
@@ -49,7 +50,10 @@ final class ManagedConfig {
                 .append(". Changes are overwritten. Put your own settings in\n# ")
                 .append(settings.userConfig())
                 .append("\n\n# Defaults that your own settings can override.\n");
-        long segmentBytes = settings.initdb().walSegmentBytes();
+        // Data that was cloned, adopted or restored can have larger segments than this node's initdb would choose.
+        long segmentBytes = Math.max(
+                settings.initdb().walSegmentBytes(),
+                DataDirectoryProbe.walSegmentBytes(files).orElse(0L));
         InitdbConfig.walSizesFor(segmentBytes).forEach((name, value) -> text.append(setting(name, value)));
         text.append(setting("cluster_name", settings.node().name()))
                 .append(setting("wal_level", "replica"))

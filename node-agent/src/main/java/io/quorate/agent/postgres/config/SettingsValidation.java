@@ -95,6 +95,7 @@ public final class SettingsValidation {
             return errors(run, shared);
         }
         List<String> problems = new ArrayList<>();
+        addSmallWalSizes(settings, config, problems, deadline);
         if (settings.hasLogicalSlots() && !run.output().strip().endsWith(SettingsRules.LOGICAL)) {
             problems.add(
                     "logical replication slots require wal_level=logical; set it and restart the cluster before adding a slot");
@@ -131,6 +132,18 @@ public final class SettingsValidation {
             Path path = context.files().data().resolve(file);
             if (!file.isEmpty() && !(Files.isRegularFile(path) && Files.isReadable(path))) {
                 problems.add(parameter + ": file " + path + " is missing or unreadable");
+            }
+        }
+    }
+
+    /** Adds a problem for each WAL size below two segments. PostgreSQL accepts it at a reload, but then does not start. */
+    private void addSmallWalSizes(PostgresSettings settings, Path config, List<String> problems, Deadline deadline)
+            throws OperationFailed, InterruptedException {
+        long megabytes =
+                2 * (DataDirectoryProbe.walSegmentBytes(context.files()).orElse(0L) >> 20);
+        for (String name : List.of("min_wal_size", "max_wal_size")) {
+            if (settings.parameters().containsKey(name) && Long.parseLong(value(config, name, deadline)) < megabytes) {
+                problems.add(name + " must be at least " + megabytes + "MB, which is twice wal_segment_size");
             }
         }
     }

@@ -85,4 +85,13 @@ public final class DataDirectoryProbe {
             return Optional.empty();
         }
     }
+
+    /** Returns the WAL segment size, or empty if pg_control cannot be read, in which case no server can start either. */
+    public static Optional<Long> walSegmentBytes(ServerFiles files) {
+        try {
+            return ControlFile.walSegmentBytes(Files.readAllBytes(files.control()));
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
 }

@@ -59,6 +59,13 @@ public final class ControlFile {
         return intAt(control, isAfter18(control) ? 268 : 252).map(version -> version != 0);
     }
 
+    /** Returns the WAL segment size, or empty if the file has no valid one. */
+    public static Optional<Long> walSegmentBytes(byte[] control) {
+        return intAt(control, isAfter18(control) ? 244 : 228)
+                .filter(bytes -> bytes >= 1 << 20 && Integer.bitCount(bytes) == 1)
+                .map(Integer::longValue);
+    }
+
     /** Returns a copy with the given system identifier and timeline 1, or empty if the file has no valid CRC. */
     public static Optional<byte[]> asNewSystem(byte[] control, long system) {
         return changed(

@@ -121,6 +121,7 @@ class FileFormatsIT {
         assertThat(List.of(running, stopped)).allMatch(ControlFile::lastRanAsPrimary);
         assertThat(control.hasChecksums()).isTrue();
         assertThat(ControlFile.hasChecksums(stopped)).contains(true);
+        assertThat(ControlFile.walSegmentBytes(stopped)).contains(control.walSegmentBytes());
     }
 
     @Test
