@@ -108,13 +108,26 @@ public final class ManagedFiles {
             PostgresSettings clusterWide = recorded.settings();
             boolean unused =
                     context.writer().writeChanged(context.files().settingsCopy(), SettingsCopy.text(clusterWide));
-            for (ForeignSetting removed :
-                    removeFromAutoConfig(setting -> clusterWide.parameters().containsKey(setting.name()))) {
-                LOG.atInfo()
-                        .addKeyValue("node", context.settings().node())
-                        .addKeyValue("parameter", removed.name())
-                        .log("removed an ALTER SYSTEM setting that would override a cluster-wide parameter");
-            }
+            removeOverrides(context.files().data());
+        }
+    }
+
+    /** Keeps a copy of a source from bringing back ALTER SYSTEM values that cluster-wide parameters have replaced. */
+    public void removeOverridesOfSource(Path data) throws IOException {
+        if (context.cluster().isFollowing()) {
+            removeOverrides(data);
+        }
+    }
+
+    private void removeOverrides(Path data) throws IOException {
+        Set<String> clusterWide =
+                context.shared().recorded().settings().parameters().keySet();
+        for (ForeignSetting removed : rewriteAutoConfig(
+                data, text -> AutoConfig.without(text, setting -> clusterWide.contains(setting.name())))) {
+            LOG.atInfo()
+                    .addKeyValue("node", context.settings().node())
+                    .addKeyValue("parameter", removed.name())
+                    .log("removed an ALTER SYSTEM setting that would override a cluster-wide parameter");
         }
     }
 

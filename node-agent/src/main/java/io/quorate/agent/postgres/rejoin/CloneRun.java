@@ -152,6 +152,7 @@ public final class CloneRun {
         new StandingFence(directory).restore();
         new WalSegments(directory.resolve(ServerFiles.WAL)).markArchived(context.writer());
         new ManagedFiles(context).cleanAutoConfig(directory);
+        new ManagedFiles(context).removeOverridesOfSource(directory);
         // The copy may have taken hours, and an operator may have detached the node's data in the meantime.
         ownership.check();
         settings.report(directory, "rebuild");

@@ -79,6 +79,9 @@ public final class RewindProgram {
         wal.correctStatusAfterRewind(context.writer(), unarchived);
         context.rejoin().reached(Boundary.FENCE_RESTORED);
         new ManagedFiles(context).cleanAutoConfig(context.files().data());
+        if (hasBegunChanges.get()) {
+            new ManagedFiles(context).removeOverridesOfSource(context.files().data());
+        }
         if (run.isSuccess()) {
             flush.requireSuccess(stallLimit);
         }
