@@ -36,6 +36,7 @@ nav:
       - plan/failures.md
       - plan/topologies.md
       - plan/standby-clusters.md
+      - plan/promotion-checks.md
       - plan/requirements.md
       - plan/benchmarks.md
       - plan/production-checklist.md

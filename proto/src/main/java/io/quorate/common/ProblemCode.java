@@ -60,6 +60,12 @@ public enum ProblemCode {
                     "keep the applications away from that host, and stop it or run 'clusterctl standby-cluster demote' on its cluster; if the two are meant to be independent, run 'clusterctl standby-cluster forget'",
                     "clusterctl standby-cluster demote",
                     "clusterctl standby-cluster forget")),
+    SOURCE_ROLE_UNKNOWN(
+            ProblemSeverity.ADVICE,
+            "a host of the former source answers with an error, and may be a primary too",
+            Hint.of(
+                    "run SELECT pg_is_in_recovery() on that host, and stop it if it is a primary. Then correct the error, or run 'clusterctl standby-cluster forget' if the host is retired",
+                    "clusterctl standby-cluster forget")),
     SOURCE_CLEARTEXT_PASSWORD(
             ProblemSeverity.ADVICE,
             "a source host that has not been verified can ask for the password in clear text",
@@ -87,7 +93,7 @@ public enum ProblemCode {
             ProblemSeverity.NO_PRIMARY,
             "the standby cluster finds no primary among its source hosts",
             Hint.of(
-                    "check the source and the connection to it; to take over, run 'clusterctl standby-cluster promote'",
+                    "check the source, the connection and the login of quorate_replication; only if the source is stopped or lost, take over with 'clusterctl standby-cluster promote'",
                     "clusterctl standby-cluster promote")),
     DEMOTING(
             ProblemSeverity.NO_PRIMARY,

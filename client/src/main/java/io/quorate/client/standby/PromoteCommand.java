@@ -1,6 +1,7 @@
 package io.quorate.client.standby;
 
 import io.quorate.client.ClusterClient;
+import io.quorate.client.Outcome;
 import io.quorate.client.invocation.Confirmation;
 import io.quorate.client.invocation.DurationConverter;
 import io.quorate.client.invocation.ExitCode;
@@ -26,7 +27,7 @@ import picocli.CommandLine.Option;
         sortOptions = false,
         description = {
             "Make this standby cluster accept writes.",
-            "The command is refused while a source host is a primary. Unless the source was demoted to follow this cluster, you must confirm that it stays off.",
+            "The command is refused while a source host is a primary, or answers with an error. Unless the source was demoted to follow this cluster, you must confirm that it stays off.",
             "The command is safe to repeat, and cancels a demotion whose primary is still running."
         },
         footer = {
@@ -35,12 +36,21 @@ import picocli.CommandLine.Option;
             "  clusterctl standby-cluster promote --source-is-off"
         })
 final class PromoteCommand implements Callable<Integer> {
+    /** A source that restarts as a standby is briefly silent, so the first replies are no reason to suggest a confirmation. */
+    private static final int REPLIES_BEFORE_HINT = 10;
+
     private final Invocation invocation;
 
     @Option(
             names = "--source-is-off",
             description = "Confirm that no source host will accept writes again. If one does, there are two primaries.")
     private boolean isConfirmed;
+
+    @Option(
+            names = "--ignore-unknown-role",
+            description =
+                    "Continue although a source host answers with an error, or still receives WAL. Make sure first that the source has no primary.")
+    private boolean ignoresUnknownRole;
 
     @Option(
             names = "--to",
@@ -56,8 +66,14 @@ final class PromoteCommand implements Callable<Integer> {
             description = "Wait this long for the source to be demoted, instead of refusing at once.")
     private @Nullable Duration wait;
 
-    @Option(names = "--dry-run", description = "Only check whether the promotion is possible, and what it would lose.")
+    @Option(
+            names = "--dry-run",
+            description =
+                    "Only check whether the promotion is possible, and what it would lose. While the source runs, show what the cutover will need.")
     private boolean isDryRun;
+
+    private boolean isOutlookShown;
+    private int unconfirmedReplies;
 
     PromoteCommand(Invocation invocation) {
         this.invocation = invocation;
@@ -76,6 +92,7 @@ final class PromoteCommand implements Callable<Integer> {
                 .setRequestedBy(Requester.name())
                 .setDryRun(isDryRun)
                 .setSourceIsOff(isSourceOff)
+                .setIgnoreUnknownRole(ignoresUnknownRole)
                 .setTo(to)
                 .build();
         // A confirmation must not wait out a running primary, because a network failure would then promote the cluster.
@@ -84,7 +101,7 @@ final class PromoteCommand implements Callable<Integer> {
                 : Set.of(Verdict.VERDICT_NOT_YET, Verdict.VERDICT_NEEDS_CONFIRMATION, Verdict.VERDICT_REFUSED);
         return invocation.report(
                 runner.send(
-                        agent -> agent.promote(request),
+                        agent -> announce(agent.promote(request), retried),
                         wait == null ? invocation.timeout(RoleChangeRunner.PATIENCE) : wait,
                         retried),
                 reply -> {
@@ -101,6 +118,24 @@ final class PromoteCommand implements Callable<Integer> {
                                     PromoteCommand::obstacle,
                                     status -> status.getPrimary() + " is the primary and accepts writes");
                 });
+    }
+
+    /** Shows during a wait what the promotion needs, because the end of the wait would be too late. */
+    private Outcome<StandbyClusterReply> announce(Outcome<StandbyClusterReply> outcome, Set<Verdict> retried) {
+        if (outcome instanceof Outcome.Done<StandbyClusterReply> done
+                && retried.contains(done.value().getVerdict())) {
+            StandbyClusterReply reply = done.value();
+            if (reply.getVerdict() == Verdict.VERDICT_REFUSED && !isOutlookShown) {
+                isOutlookShown = true;
+                reply.getFindingsList().forEach(invocation::progress);
+            } else if (reply.getVerdict() == Verdict.VERDICT_NEEDS_CONFIRMATION
+                    && ++unconfirmedReplies == REPLIES_BEFORE_HINT) {
+                reply.getFindingsList().forEach(invocation::progress);
+                invocation.progress(
+                        "hint: if the source will not follow this cluster, make sure that it stays off, and repeat this command with --source-is-off");
+            }
+        }
+        return outcome;
     }
 
     private ExitCode prompt(RoleChangeRunner runner, StandbyClusterReply reply) {

@@ -57,6 +57,7 @@ public final class SourceCodec {
         var message = io.quorate.proto.v1.SourceServer.newBuilder()
                 .setAddress(server.address())
                 .setPrimary(server.isPrimary())
+                .setRelay(server.isRelay())
                 .setPosition(ModelCodec.toProto(server.position()));
         server.forks().forEach(fork -> message.addForks(ModelCodec.toProto(fork)));
         return message.build();
@@ -123,7 +124,8 @@ public final class SourceCodec {
                 Fields.text("address", message.getAddress()),
                 message.getPrimary(),
                 ModelCodec.fromProto(message.getPosition()),
-                Fields.list(message.getForksList(), ModelCodec::fromProto));
+                Fields.list(message.getForksList(), ModelCodec::fromProto),
+                message.getRelay());
     }
 
     static SourceCommand fromProto(FollowSource message) throws CodecException {

@@ -42,7 +42,12 @@ public sealed interface SourceCommand extends ClusterCommand.Standby {
     }
 
     /** Records the source host from which the nodes stream, or which can take over in a demotion. */
-    record Report(Epoch lastEpoch, long systemIdentifier, SourceServer server) implements SourceCommand {}
+    record Report(Epoch lastEpoch, long systemIdentifier, SourceServer server) implements SourceCommand {
+        @Override
+        public int formatVersion() {
+            return server.isRelay() ? SourceServer.RELAY_FORMAT : FORMAT;
+        }
+    }
 
     /**
      * Grants the first lease of a standby cluster.

@@ -404,6 +404,11 @@ public record ClusterState(
         return isFollowing() ? standby.flatMap(StandbyCluster::upstream) : Optional.empty();
     }
 
+    /** Returns true if the source's WAL arrives through one of its standbys. */
+    public boolean isFollowingStandby() {
+        return sourceServer().filter(SourceServer::isRelay).isPresent();
+    }
+
     /** Returns what the standbys follow: the {@link #primary}, or the source's timeline with {@link Source#NODE} as its holder. */
     public Optional<Promotion> followed() {
         return primary()

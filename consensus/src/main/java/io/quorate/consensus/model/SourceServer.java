@@ -6,10 +6,20 @@ import java.util.List;
  * One source host as it last responded.
  *
  * @param forks the ends of the latest ancestors of its timeline, oldest first
+ * @param isRelay true for a standby that receives WAL from a server that this cluster cannot see
  */
-public record SourceServer(String address, boolean isPrimary, WalPosition position, List<WalPosition> forks) {
+public record SourceServer(
+        String address, boolean isPrimary, WalPosition position, List<WalPosition> forks, boolean isRelay) {
+
     /** Keeps the periodic entries in the Raft log small. A node on an older timeline asks the source itself. */
     private static final int MAX_FORKS = 32;
+
+    /** The first format version that records {@link #isRelay}. */
+    public static final int RELAY_FORMAT = 13;
+
+    public SourceServer(String address, boolean isPrimary, WalPosition position, List<WalPosition> forks) {
+        this(address, isPrimary, position, forks, false);
+    }
 
     public SourceServer {
         forks = List.copyOf(forks.subList(Math.max(0, forks.size() - MAX_FORKS), forks.size()));
@@ -26,5 +36,14 @@ public record SourceServer(String address, boolean isPrimary, WalPosition positi
         return address.equals(other.address)
                 && position.timeline().equals(other.position.timeline())
                 && forks.equals(other.forks);
+    }
+
+    /** Returns true if the source's new commits arrive through this server. */
+    public boolean isLive() {
+        return isPrimary || isRelay;
+    }
+
+    public SourceServer withRelay(boolean relays) {
+        return new SourceServer(address, isPrimary, position, forks, relays);
     }
 }

@@ -46,7 +46,7 @@ final class FactEvaluation {
 
     static boolean isPrimaryUp(NodeView view) {
         if (view.state().isFollowing()) {
-            return view.state().sourceServer().filter(SourceServer::isPrimary).isPresent();
+            return view.state().sourceServer().filter(SourceServer::isLive).isPresent();
         }
         return isPrimaryRecorded(view)
                 && view.state()

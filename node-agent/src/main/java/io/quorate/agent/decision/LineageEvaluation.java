@@ -48,6 +48,7 @@ final class LineageEvaluation {
                     || !FactEvaluation.isPrimaryUp(view)
                     || !view.server().receiver().isStopped();
             return reported.filter(verdict -> verdict != Verdict.NOT_KNOWN && FactEvaluation.isPrimaryUp(view))
+                    .filter(verdict -> !isInconclusive(view, verdict))
                     .map(LineageEvaluation::of)
                     .orElse(mayUseRecord && recorded.get() == Relation.IN_LINE ? Lineage.IN_LINE : Lineage.NOT_TOLD);
         }
@@ -76,6 +77,11 @@ final class LineageEvaluation {
     /** Returns where the primary's history leaves this node's WAL, according to the primary itself. */
     static Optional<Lsn> reportedFork(NodeView view) {
         return answer(view).flatMap(UpstreamAnswer::fork);
+    }
+
+    /** Returns true if only a standby of the source lacks this node's WAL. It may merely lag, so no data is discarded. */
+    private static boolean isInconclusive(NodeView view, Verdict verdict) {
+        return verdict == Verdict.DIVERGED && view.state().isFollowingStandby();
     }
 
     private static boolean needsUpstreamVerdict(NodeView view) {
@@ -115,6 +121,7 @@ final class LineageEvaluation {
         }
         Optional<Verdict> reported = answer(view).map(UpstreamAnswer::verdict);
         boolean isSettled = reported.filter(verdict -> verdict == Verdict.DIVERGED || verdict == Verdict.WAL_GONE)
+                .filter(verdict -> !isInconclusive(view, verdict))
                 .isPresent();
         boolean isLate = view.memory().notStreaming().compareTo(queryDelay(view)) > 0;
         if (view.state().isFollowing()) {

@@ -82,7 +82,7 @@ final class StatusPublisher {
 
     /** Returns true if another node is recorded as the primary and has recently reported that role itself. */
     boolean isPrimaryUp(ClusterState state) {
-        return state.sourceServer().filter(SourceServer::isPrimary).isPresent()
+        return state.sourceServer().filter(SourceServer::isLive).isPresent()
                 || state.primary()
                         .map(Promotion::holder)
                         .map(parts.statuses().others()::get)

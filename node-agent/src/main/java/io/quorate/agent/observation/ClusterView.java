@@ -174,9 +174,9 @@ public record ClusterView(ClusterState state, Map<NodeId, SeenStatus> statuses, 
                 : Optional.empty();
     }
 
-    /** Returns true if this is a standby cluster whose source has a primary that no node has failed to reach. */
+    /** Returns true if this is a standby cluster whose source has a primary, or a streaming standby, that no node has failed to reach. */
     public boolean isSourceUp() {
-        return state.sourceServer().filter(SourceServer::isPrimary).isPresent()
+        return state.sourceServer().filter(SourceServer::isLive).isPresent()
                 && state.members().keySet().stream()
                         .flatMap(node -> fresh(node).stream())
                         .flatMap(status -> status.remarks().problems().stream())

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Gives a new node of a standby cluster the pg_hba.conf rules of the source, and reports how the node's rules and parameters
  * differ from the source's. Later changes are not copied, because operators lock clients out of a source before they move
- * them. One thread at a time may use an instance.
+ * them. This class is thread-safe.
  */
 final class SourceAccess {
     private static final Logger LOG = LoggerFactory.getLogger(SourceAccess.class);
@@ -53,12 +53,18 @@ final class SourceAccess {
     private boolean isObstacleLasting;
 
     private boolean isReloadDue;
+    private volatile List<String> differences = List.of();
 
     SourceAccess(ServerContext context) {
         this.context = context;
     }
 
-    void check(ClusterState state) throws IOException {
+    /** Returns the differences of the last check, without the abbreviations that a status needs. */
+    List<String> differences() {
+        return differences;
+    }
+
+    synchronized void check(ClusterState state) throws IOException {
         if (state.isFollowing()) {
             readSource(state);
         } else {
@@ -166,16 +172,28 @@ final class SourceAccess {
             throws SQLException {
         List<String> problems = new ArrayList<>();
         List<String> notes = new ArrayList<>();
+        List<String> complete = new ArrayList<>();
         List<String> wider = isWiderAllowed ? notes : problems;
         sourceRules.ifPresent(source -> {
-            list("this node may admit clients that the source rejects", texts(own.widerThan(source)), MAX_RULES, wider);
-            list("the source may admit clients that this node rejects", texts(source.widerThan(own)), MAX_RULES, notes);
+            list(
+                    "this node may admit clients that the source rejects",
+                    texts(own.widerThan(source)),
+                    MAX_RULES,
+                    wider,
+                    complete);
+            list(
+                    "the source may admit clients that this node rejects",
+                    texts(source.widerThan(own)),
+                    MAX_RULES,
+                    notes,
+                    complete);
         });
         if (obstacle.isPresent()) {
             boolean isOpen = sourceRules.isEmpty() && own.rules().containsAll(DEFAULT_RULE.rules());
             (!areCopied && isObstacleLasting ? wider : notes)
                     .add((isOpen ? "this node admits every role from every address, and " : "")
                             + "could not read the source's pg_hba.conf rules: " + obstacle.get());
+            complete.add("could not compare this node with the source: " + obstacle.get());
         }
         // Only names are reported, because a value may contain a secret.
         List<String> different =
@@ -189,7 +207,8 @@ final class SourceAccess {
                         .sorted(Comparator.comparing(
                                 name -> !name.matches("wal_level|ssl.*|password_encryption|.*_libraries")))
                         .toList();
-        list("these parameters differ from the source's", different, MAX_PARAMETERS, notes);
+        list("these parameters differ from the source's", different, MAX_PARAMETERS, notes, complete);
+        differences = List.copyOf(complete);
         report(problems, notes);
     }
 
@@ -207,11 +226,13 @@ final class SourceAccess {
         return rules.stream().map(rule -> "'" + rule.text() + "'").toList();
     }
 
-    private static void list(String title, List<String> entries, int limit, List<String> messages) {
+    private static void list(
+            String title, List<String> entries, int limit, List<String> messages, List<String> complete) {
         NameList listed = new NameList(limit);
         entries.forEach(listed::add);
         if (!entries.isEmpty()) {
             messages.add(title + ": " + listed);
+            complete.add(title + ": " + String.join(", ", entries));
         }
     }
 

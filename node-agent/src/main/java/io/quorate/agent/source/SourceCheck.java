@@ -26,6 +26,7 @@ import java.util.TreeMap;
 /** Finds what a source still needs before a standby cluster can follow it. It changes nothing, and an instance is used once. */
 public final class SourceCheck {
     private static final String ROLE = UpstreamConfig.REPLICATION_ROLE;
+    private static final String RUN_SQL = "run this with psql in the database postgres:";
 
     /** Allows for a new process on a busy host, which loads the driver and TLS during its first connection. */
     static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -52,6 +53,7 @@ public final class SourceCheck {
     private final List<String> commands = new ArrayList<>();
     private final Map<String, String> systems = new TreeMap<>();
     private final List<String> primaries = new ArrayList<>();
+    private final List<String> streaming = new ArrayList<>();
 
     /** The lines to print, and whether the source can be followed as it is. */
     public record Report(List<String> lines, boolean isReady) {}
@@ -80,11 +82,16 @@ public final class SourceCheck {
                                 : ""));
             }
         }
+        boolean followsStandby =
+                refusals.isEmpty() && streaming.size() == source.hosts().size();
+        if (followsStandby) {
+            checkStandby(streaming.get(0));
+        }
         if (Set.copyOf(systems.values()).size() > 1) {
             refusals.add("the hosts have different system identifiers, so they are not one cluster: " + systems);
-        } else if (refusals.isEmpty() && primaries.size() != 1) {
-            refusals.add(
-                    "expected one primary among the hosts, but found " + (primaries.isEmpty() ? "none" : primaries));
+        } else if (refusals.isEmpty() && primaries.size() != 1 && !followsStandby) {
+            refusals.add("expected one primary among the hosts, or only streaming standbys, but found "
+                    + (primaries.isEmpty() ? "neither" : primaries));
         }
         List<String> lines = new ArrayList<>();
         refusals.forEach(text -> lines.add("refused: " + text));
@@ -117,23 +124,50 @@ public final class SourceCheck {
         boolean isPrimary = !session.isTrue("SELECT pg_is_in_recovery()");
         if (isPrimary) {
             primaries.add(host);
-            needLines(host, "run this with psql in the database postgres:", NodeRoles.statementsForSource(session));
+            needLines(host, RUN_SQL, NodeRoles.statementsForSource(session));
         }
         checkReplication(host, session);
         if (isPrimary) {
-            checkWal(session);
-            SourceContents contents = new SourceContents(programs.get(), refusals::add, warnings::add);
-            contents.checkServer(session);
-            for (String database : column(session, "SELECT datname FROM pg_database WHERE datallowconn ORDER BY 1")) {
-                try (ServerSession inside = open(host, database)) {
-                    contents.checkDatabase(inside, database);
-                } catch (SQLException e) {
-                    warnings.add("could not check the unlogged tables and collations of database " + database + ": "
-                            + e.getMessage());
-                }
-            }
-            commands.addAll(new SourceSettings(session, warnings::add).commands());
+            checkContents(host, session);
+        } else if (session.isTrue("SELECT " + SourceProbe.IS_RECEIVING)) {
+            streaming.add(host);
         }
+    }
+
+    /** Checks a standby in place of a primary that the new cluster cannot reach. */
+    private void checkStandby(String host) throws IOException, InterruptedException {
+        String primary = "the primary of " + host;
+        try (ServerSession session = open(host, UpstreamConfig.DATABASE)) {
+            needLines(primary, RUN_SQL, NodeRoles.statementsForSource(session));
+            if (!session.isTrue("SELECT full_page_writes FROM pg_control_checkpoint()")) {
+                need(primary, "set full_page_writes to on, so that a standby can be cloned");
+            }
+            if (!session.text("SHOW recovery_min_apply_delay").equals("0")) {
+                need(host, "reset recovery_min_apply_delay, because a node that inherits it cannot be promoted");
+            }
+            warnings.add(
+                    "no host is a primary, so the cluster follows a standby, and gets that server's rules and parameters");
+            warnings.add(SourceContents.UNSEEN_SLOTS);
+            checkContents(host, session);
+        } catch (SQLException e) {
+            refusals.add("could not check " + host + ": " + e.getMessage());
+        }
+    }
+
+    private void checkContents(String host, ServerSession session)
+            throws SQLException, IOException, InterruptedException {
+        checkWal(session);
+        SourceContents contents = new SourceContents(programs.orElseThrow(), refusals::add, warnings::add);
+        contents.checkServer(session);
+        for (String database : column(session, "SELECT datname FROM pg_database WHERE datallowconn ORDER BY 1")) {
+            try (ServerSession inside = open(host, database)) {
+                contents.checkDatabase(inside, database);
+            } catch (SQLException e) {
+                warnings.add("could not check the unlogged tables and collations of database " + database + ": "
+                        + e.getMessage());
+            }
+        }
+        commands.addAll(new SourceSettings(session, warnings::add).commands());
     }
 
     /** Checks what every host needs, because each can become the source's primary. */
@@ -155,6 +189,13 @@ public final class SourceCheck {
                 + Integer.parseInt(session.text("SELECT count(*) FROM pg_stat_replication WHERE usename <> ?", ROLE));
         if (Integer.parseInt(session.text("SHOW max_wal_senders")) < senders) {
             need(host, "set max_wal_senders to at least " + senders + ", so that three nodes can clone, and restart");
+        }
+        if (session.isTrue(
+                "SELECT count(*) >= current_setting('max_replication_slots')::int FROM pg_replication_slots WHERE NOT temporary")) {
+            need(host, "raise max_replication_slots, because each clone needs a temporary slot, and restart");
+        }
+        if (session.isTrue("SELECT datconnlimit = 0 FROM pg_database WHERE datname = current_database()")) {
+            need(host, "let " + ROLE + " connect: run ALTER DATABASE postgres CONNECTION LIMIT -1 on the primary");
         }
         if (session.text("SHOW wal_level").equals("minimal")) {
             need(host, "set wal_level to replica, and restart");

@@ -3,13 +3,16 @@ package io.quorate.agent.source;
 import io.quorate.agent.os.NameList;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
+import io.quorate.agent.postgres.rejoin.CloneLayout;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.upgrade.check.UpgradeInstallationCheck;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,7 +21,24 @@ import java.util.stream.Stream;
 
 /** Finds the contents of a source that are not replicated, or that need something from this host. */
 final class SourceContents {
+    static final String UNSEEN_SLOTS =
+            "the logical replication slots of the source's primary cannot be seen from its standby: they are not copied, and their names are not blocked, so stop their consumers before the promotion";
+
     private static final int MAX_NAMES = 20;
+
+    /** Selects the settings from the files that a clone contains, and starts with. */
+    private static final String COPIED =
+            " FROM pg_file_settings WHERE applied AND starts_with(sourcefile, current_setting('data_directory') || '/')";
+
+    /** Lists the absolute paths that those files include, and without which PostgreSQL does not start. */
+    private static final String INCLUDES =
+            "SELECT (regexp_matches(encode(pg_read_binary_file(file, 0, 1000000, true), 'escape'), $$^ *include(?:_dir)?[ =]*'(/[[:alnum:]/._ -]*)'$$, 'gni'))[1]"
+                    + " FROM (SELECT 'postgresql.conf' UNION SELECT sourcefile" + COPIED + ") files(file)";
+
+    /** Opens the top level of the data directory, where root's files and lost+found make pg_basebackup fail. */
+    private static final String OPEN_FILES =
+            "SELECT count(CASE WHEN isdir THEN (SELECT count(*) FROM pg_ls_dir(name, true, false))"
+                    + " WHEN size > 0 THEN length(pg_read_binary_file(name, 0, 1, true)) END) FROM pg_ls_dir('.') name, pg_stat_file(name, true)";
 
     /** Before PostgreSQL 15, a database records no collation version, so that of the predefined collations is used. */
     private static final String COLLATIONS = UpgradeInstallationCheck.COLLATIONS
@@ -35,20 +55,70 @@ final class SourceContents {
         this.warnings = warnings;
     }
 
-    void checkServer(ServerSession primary) throws SQLException {
-        warnOf(
-                "logical replication slots are not copied, so create them again after the promotion",
+    static Optional<String> slots(Collection<String> names) {
+        return listing(
+                "logical replication slots are not copied, and their names are blocked after the promotion", names);
+    }
+
+    /** Names the enabled subscriptions of all databases. Their catalog is replicated, so a standby knows them too. */
+    static Optional<String> subscriptions(ServerSession server) throws SQLException {
+        return listing(
+                "these subscriptions start on the new primary at any promotion, and take their rows away from the source; their publishers must admit the new hosts",
                 SourceCheck.column(
-                        primary, "SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical' ORDER BY 1"));
-        warnOf(
-                "each new host needs these tablespace directories, empty and owned by the server's user",
-                SourceCheck.column(
-                        primary,
-                        "SELECT pg_tablespace_location(oid) FROM pg_tablespace WHERE oid >= 16384 ORDER BY 1"));
+                        server,
+                        "SELECT subname || ' in database ' || datname FROM pg_subscription JOIN pg_database d ON d.oid = subdbid WHERE subenabled ORDER BY 1"));
+    }
+
+    void checkServer(ServerSession primary) throws SQLException, IOException, InterruptedException {
+        slots(SourceCheck.column(
+                        primary, "SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical' ORDER BY 1"))
+                .ifPresent(warnings);
+        subscriptions(primary).ifPresent(warnings);
+        checkTablespaces(
+                CloneLayout.tablespacesOf(primary).values().stream().sorted().toList());
+        checkCopiedFiles(primary);
         if (!primary.text("SHOW archive_mode").equals("off")) {
             warnings.accept("WAL archiving is not copied: give the new cluster an archive of its own");
         }
-        checkLibraries(List.of(primary.text("SHOW shared_preload_libraries").split("[\\s,\"]+")));
+        checkLibraries(
+                List.of(primary.text("SHOW shared_preload_libraries").split("[\\s,\"]+", -1)),
+                primary.isTrue("SELECT count(*) > 0 AND current_setting('dynamic_library_path') = '$libdir'" + COPIED
+                                + " AND name = 'shared_preload_libraries'")
+                        ? refusals
+                        : warnings);
+    }
+
+    private void checkTablespaces(List<String> locations) throws IOException {
+        warnOf("each new host needs these tablespace directories, empty and owned by the server's user", locations);
+        for (String location : locations) {
+            Path directory = Path.of(location);
+            Path existing = Files.exists(directory) ? directory : directory.resolveSibling("");
+            if (!Files.isDirectory(existing)
+                    || (Files.getAttribute(existing, "unix:uid").equals(0)
+                            && !Files.getPosixFilePermissions(existing).contains(PosixFilePermission.GROUP_WRITE))) {
+                refusals.accept("the server's user cannot write to the tablespace directory " + location
+                        + " on this host: create it with that owner on each node");
+            }
+        }
+    }
+
+    /** Finds the files and settings that would make the clone, or its first start, fail. */
+    private void checkCopiedFiles(ServerSession server) throws SQLException, IOException, InterruptedException {
+        try {
+            String unused = server.text(OPEN_FILES);
+        } catch (SQLException e) {
+            refusals.accept(
+                    "the source cannot read its whole data directory, so a clone would fail: " + e.getMessage());
+        }
+        SourceCheck.column(server, INCLUDES).stream()
+                .filter(path -> Files.notExists(Path.of(path)))
+                .forEach(path -> refusals.accept("the source's configuration includes " + path
+                        + ", which does not exist on this host: copy it to each node"));
+        for (String locale : SourceCheck.column(
+                server,
+                "SELECT DISTINCT setting" + COPIED + " AND name ~ '^lc_' AND setting !~ '^(C|POSIX|)([.].*)?$'")) {
+            checkLocale(locale, Optional.empty());
+        }
     }
 
     void checkDatabase(ServerSession session, String database) throws SQLException, IOException, InterruptedException {
@@ -58,7 +128,7 @@ final class SourceContents {
                 SourceCheck.column(
                         session,
                         "SELECT oid::regclass::text FROM pg_class WHERE relpersistence = 'u' AND relkind = 'r' ORDER BY 1"));
-        checkLibraries(SourceCheck.column(session, UpgradeInstallationCheck.LIBRARIES));
+        checkLibraries(SourceCheck.column(session, UpgradeInstallationCheck.LIBRARIES), warnings);
         for (List<Optional<String>> row : session.rows(COLLATIONS)) {
             String locale = row.get(1).orElse("C");
             if (row.get(0).equals(Optional.of("i"))) {
@@ -92,22 +162,24 @@ final class SourceContents {
         return run.output().strip();
     }
 
-    private void checkLibraries(List<String> libraries) {
+    private void checkLibraries(List<String> libraries, Consumer<String> messages) {
         libraries.stream()
                 .map(library -> library.replaceAll("^\\$libdir/|\\.so$", ""))
                 .filter(name -> !name.isEmpty()
                         && Stream.of("lib", "lib/postgresql", "lib64/pgsql")
                                 .noneMatch(directory -> Files.exists(
                                         programs.resolveSibling(directory).resolve(name + ".so"))))
-                .forEach(name -> warnings.accept("the source uses the library " + name
+                .forEach(name -> messages.accept("the source uses the library " + name
                         + ", which was not found on this host: install it on each node"));
     }
 
     private void warnOf(String text, List<String> names) {
+        listing(text, names).ifPresent(warnings);
+    }
+
+    private static Optional<String> listing(String text, Collection<String> names) {
         NameList listed = new NameList(MAX_NAMES);
         names.forEach(listed::add);
-        if (!names.isEmpty()) {
-            warnings.accept(text + ": " + listed);
-        }
+        return names.isEmpty() ? Optional.empty() : Optional.of(text + ": " + listed);
     }
 }

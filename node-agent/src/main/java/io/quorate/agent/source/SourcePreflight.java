@@ -28,16 +28,16 @@ public final class SourcePreflight {
             throws IOException, InterruptedException {
         List<SourceHost> hosts;
         try (SourceProbe probe = new SourceProbe(source, password, SourceCheck.TIMEOUT)) {
-            hosts = probe.ask(List.of(), false);
+            hosts = probe.ask(List.of(), true);
         }
         List<Known> known = hosts.stream()
                 .filter(Known.class::isInstance)
                 .map(Known.class::cast)
                 .toList();
-        Optional<Known> primary =
-                known.stream().filter(host -> host.server().isPrimary()).findFirst();
-        if (primary.isEmpty()) {
-            return List.of("no source host is a primary: "
+        Optional<Known> live =
+                known.stream().filter(host -> host.server().isLive()).findFirst();
+        if (live.isEmpty()) {
+            return List.of("no source host has answered as a primary or as a streaming standby: "
                     + hosts.stream().map(SourceHost::describe).collect(Collectors.joining("; "))
                     + ". 'quorate-agent adopt-check --source' shows what the source needs");
         }
@@ -47,13 +47,13 @@ public final class SourcePreflight {
                 .ifPresent(postgres -> DataDirectoryProbe.systemIdentifier(new ServerFiles(
                                 postgres.data(), node.directories().postgres()))
                         .ifPresent(system -> systems.put(postgres.data().toString(), system)));
-        systems.values().removeIf(system -> system == primary.get().systemIdentifier());
+        systems.values().removeIf(system -> system == live.get().systemIdentifier());
         List<String> refusals = new ArrayList<>();
         systems.forEach((where, system) -> refusals.add(where + " has the system identifier "
-                + Long.toUnsignedString(system) + ", but the source's primary has "
-                + Long.toUnsignedString(primary.get().systemIdentifier())));
+                + Long.toUnsignedString(system) + ", but " + live.get().server().address() + " has "
+                + Long.toUnsignedString(live.get().systemIdentifier())));
         refusals.addAll(versionRefusals(
-                primary.get().majorVersion(), node.postgres().flatMap(AgentConfig.PostgresConfig::binaries)));
+                live.get().majorVersion(), node.postgres().flatMap(AgentConfig.PostgresConfig::binaries)));
         return refusals;
     }
 

@@ -2,7 +2,9 @@ package io.quorate.agent.source;
 
 import io.quorate.agent.config.ConnectionString;
 import io.quorate.agent.decision.source.SourceHost;
+import io.quorate.agent.decision.source.SourceHost.Cause;
 import io.quorate.agent.decision.source.SourceHost.Known;
+import io.quorate.agent.decision.source.SourceHost.Unknown;
 import io.quorate.agent.os.NamedPool;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -13,6 +15,7 @@ import io.quorate.agent.postgres.session.ServerSessions;
 import io.quorate.agent.postgres.session.SourceTls;
 import io.quorate.agent.postgres.session.StandbyPosition;
 import io.quorate.agent.postgres.session.UpstreamConfig;
+import io.quorate.agent.source.SourceTopology.Answer;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Member;
@@ -22,21 +25,21 @@ import io.quorate.consensus.model.SourceLogin.ClearText;
 import io.quorate.consensus.model.SourceServer;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
-import io.quorate.consensus.transport.HostName;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
-import java.util.stream.Collectors;
 import javax.net.ssl.SSLHandshakeException;
+import org.postgresql.util.PSQLException;
 
 /**
  * Asks all source hosts for their states at the same time. It keeps one ordinary session to each, and uses a replication
@@ -44,12 +47,20 @@ import javax.net.ssl.SSLHandshakeException;
  */
 final class SourceProbe implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofSeconds(3);
-    private static final String CANNOT_CONNECT_NOW = "57P03";
+
+    /** Tests for a connected WAL receiver. That of a standby cluster does not count, because it stays connected to a demoted source. */
+    static final String IS_RECEIVING = "EXISTS (SELECT FROM pg_stat_wal_receiver) AND current_setting('"
+            + UpstreamConfig.UPSTREAM_SETTING + "', true) IS DISTINCT FROM '" + Source.NODE.name() + "'";
+
+    /** The SQLSTATEs admin_shutdown, crash_shutdown and cannot_connect_now. */
+    private static final Set<String> IN_TRANSITION = Set.of("57P01", "57P02", "57P03");
+
     private static final String QUERY = "SELECT pg_is_in_recovery(),"
             + " CASE WHEN pg_is_in_recovery() THEN concat(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) ELSE pg_current_wal_flush_lsn()::text END,"
             + " current_setting('server_version_num'), current_setting('" + UpstreamConfig.UPSTREAM_SETTING
             + "', true), current_setting('" + UpstreamConfig.DEMOTION_SETTING + "', true),"
-            + " CASE WHEN pg_has_role('pg_read_all_settings', 'USAGE') THEN current_setting('primary_conninfo') END";
+            + " CASE WHEN pg_has_role('pg_read_all_settings', 'USAGE') THEN current_setting('primary_conninfo') END, "
+            + IS_RECEIVING;
 
     private final Source source;
     private final String password;
@@ -58,7 +69,7 @@ final class SourceProbe implements AutoCloseable {
     private final Map<String, ServerSession> sessions = new ConcurrentHashMap<>();
     private final Map<String, Identity> identities = new ConcurrentHashMap<>();
 
-    private final Map<String, List<String>> upstreams = new ConcurrentHashMap<>();
+    private final Map<String, Answer> answers = new ConcurrentHashMap<>();
     private final Set<String> askingForClearText = ConcurrentHashMap.newKeySet();
 
     /** The last result of the replication commands, and the progress of the server at that time. */
@@ -82,7 +93,7 @@ final class SourceProbe implements AutoCloseable {
     /**
      * Returns the states of the hosts, except those whose servers this cluster has adopted.
      *
-     * @param needsStandbys false if the positions of the source's standbys may be outdated
+     * @param needsStandbys false if the positions of the source's standbys may be outdated, and their upstreams need not be traced
      */
     List<SourceHost> ask(Collection<Member> members, boolean needsStandbys) throws InterruptedException {
         List<Callable<SourceHost>> calls = source.hosts().stream()
@@ -98,36 +109,23 @@ final class SourceProbe implements AutoCloseable {
         }
         hosts.removeIf(host -> host instanceof Known known
                 && known.isManaged()
-                && !membersAt(List.of(known.server().address()), members).isEmpty());
-        hosts.replaceAll(host -> needsStandbys && host instanceof Known known
-                ? new Known(
-                        known.server(),
-                        known.systemIdentifier(),
-                        known.majorVersion(),
-                        known.isManaged(),
-                        membersAt(upstreamsOf(known.server().address()), members),
-                        known.demotedAt())
+                && memberAt(known.server().address(), members).isPresent());
+        List<Answer> current = answers.values().stream()
+                .filter(answer -> hosts.contains(answer.host()))
+                .toList();
+        SourceTopology topology = new SourceTopology(current, members);
+        if (needsStandbys) {
+            current.forEach(answer -> hosts.set(hosts.indexOf(answer.host()), topology.trace(answer)));
+        }
+        hosts.replaceAll(host -> host instanceof Unknown unknown
+                ? new Unknown(
+                        unknown.address(), unknown.reason(), unknown.cause(), memberAt(unknown.address(), members))
                 : host);
         return hosts;
     }
 
-    /** Returns the host's upstreams, and those of the source hosts among them. */
-    private List<String> upstreamsOf(String host) {
-        List<String> reached = new ArrayList<>(upstreams.getOrDefault(host, List.of()));
-        for (int i = 0; i < reached.size(); i++) {
-            for (String other : source.hosts()) {
-                if (isSame(other, reached.get(i))) {
-                    reached.addAll(upstreams.getOrDefault(other, List.of()).stream()
-                            .filter(next -> !reached.contains(next))
-                            .toList());
-                }
-            }
-        }
-        return reached;
-    }
-
-    private static boolean isSame(String address, String other) {
-        return address.equals(other) || HostName.socketAddress(address).equals(HostName.socketAddress(other));
+    private static Optional<NodeId> memberAt(String address, Collection<Member> members) {
+        return SourceTopology.membersAt(List.of(address), members).stream().findFirst();
     }
 
     private SourceHost askHost(String host, boolean needsStandbys) {
@@ -135,22 +133,36 @@ final class SourceProbe implements AutoCloseable {
         try {
             return query(host, needsStandbys);
         } catch (SQLException e) {
+            boolean hasLoggedIn = !wasConnected && sessions.containsKey(host);
             Optional.ofNullable(sessions.remove(host)).ifPresent(ServerSession::abort);
             identities.remove(host);
             if (wasConnected && !ServerSession.isTimeout(e)) {
                 return askHost(host, needsStandbys);
             }
             if (SourceTls.INVALID_FILES.equals(e.getSQLState())) {
-                return new SourceHost.Unknown(host, "was not checked (" + e.getMessage() + ")", true);
+                return new Unknown(host, "was not checked (" + e.getMessage() + ")", Cause.ERROR);
             }
-            boolean isSilent = (e.getSQLState() == null || e.getSQLState().matches("0800[136]"))
-                    && !(e.getCause() instanceof SSLHandshakeException);
+            Cause cause = causeOf(e, hasLoggedIn);
             String message = String.valueOf(e.getMessage()).replaceFirst("(?s)(\\. |\\.?\n|\\.$).*", "");
-            return new SourceHost.Unknown(
+            return new Unknown(
                     host,
-                    (isSilent ? "does not respond (" : "is running, but its role is unknown (") + message + ")",
-                    CANNOT_CONNECT_NOW.equals(e.getSQLState()));
+                    (cause == Cause.SILENT ? "does not respond (" : "is running, but its role is unknown (") + message
+                            + ")",
+                    cause);
         }
+    }
+
+    /** Classifies a failure. The driver reports a certificate with a wrong host name as 08006 without a cause. */
+    private static Cause causeOf(SQLException e, boolean hasLoggedIn) {
+        String state = Objects.requireNonNullElse(e.getSQLState(), "08001");
+        boolean isAnswer = !state.matches("0800[136]")
+                || (e instanceof PSQLException error && error.getServerErrorMessage() != null)
+                || e.getCause() instanceof SSLHandshakeException
+                || (state.equals("08006") && e.getCause() == null);
+        if (isAnswer) {
+            return IN_TRANSITION.contains(state) ? Cause.IN_TRANSITION : Cause.ERROR;
+        }
+        return hasLoggedIn ? Cause.IN_TRANSITION : Cause.SILENT;
     }
 
     private Known query(String host, boolean needsStandbys) throws SQLException {
@@ -174,17 +186,21 @@ final class SourceProbe implements AutoCloseable {
                 : identity.server;
         Optional<String[]> demotion =
                 row.get(4).map(text -> text.split(" ", -1)).filter(parts -> parts.length == 3);
-        upstreams.put(
-                host,
-                demotion.map(parts -> List.of(parts[2].split(",")))
-                        .orElseGet(() -> hostsIn(row.get(5).orElse(""))));
-        return new Known(
+        Known known = new Known(
                 server,
                 identity.system,
                 Integer.parseInt(row.get(2).orElseThrow()) / 10_000,
                 row.get(3).isPresent(),
                 Set.of(),
                 demotion.map(parts -> new WalPosition(new Timeline(Long.parseLong(parts[0])), Lsn.parse(parts[1]))));
+        answers.put(
+                host,
+                new Answer(
+                        known,
+                        demotion.map(parts -> List.of(parts[2].split(",", -1)))
+                                .or(() -> row.get(5).map(SourceProbe::hostsIn)),
+                        demotion.isEmpty() && row.get(6).equals(Optional.of("t"))));
+        return known;
     }
 
     private Identity identify(String host, boolean isPrimary, String progress) throws SQLException {
@@ -249,14 +265,6 @@ final class SourceProbe implements AutoCloseable {
         } catch (IllegalArgumentException namesNoHost) {
             return List.of();
         }
-    }
-
-    private static Set<NodeId> membersAt(List<String> addresses, Collection<Member> members) {
-        return members.stream()
-                .filter(Member::isData)
-                .filter(member -> addresses.stream().anyMatch(address -> isSame(address, member.postgresAddress())))
-                .map(Member::id)
-                .collect(Collectors.toSet());
     }
 
     @Override

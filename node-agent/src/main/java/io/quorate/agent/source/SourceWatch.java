@@ -57,6 +57,7 @@ final class SourceWatch implements AutoCloseable {
     private final Journal journal;
     private final PeriodicTask task = PeriodicTask.of(
             TOPIC, this::poll, failure -> LOG.atWarn().setCause(failure).log("could not check the source"));
+    private final SourceAccess rules;
     private final PeriodicTask access;
     private List<?> accessInputs = List.of();
     private volatile Optional<SourceProbe> probe = Optional.empty();
@@ -68,7 +69,7 @@ final class SourceWatch implements AutoCloseable {
         this.views = views;
         this.proposals = proposals;
         this.journal = journal;
-        SourceAccess rules = new SourceAccess(context);
+        this.rules = new SourceAccess(context);
         this.access = PeriodicTask.of(
                 "source-access",
                 () -> rules.check(views.get().state()),
@@ -100,6 +101,10 @@ final class SourceWatch implements AutoCloseable {
         }
     }
 
+    SourceAccess rules() {
+        return rules;
+    }
+
     void pollSoon() {
         task.runSoon();
     }
@@ -112,11 +117,11 @@ final class SourceWatch implements AutoCloseable {
         }
         try {
             SourceProbe hosts = probe(watched(state));
+            boolean areStandbysKnown = isSearching || state.isFollowingStandby();
             SourceSurvey survey =
-                    new SourceSurvey(view, hosts.ask(state.members().values(), isSearching));
+                    new SourceSurvey(view, hosts.ask(state.members().values(), areStandbysKnown));
             context.problems()
                     .report("source login", ProblemCode.SOURCE_CLEARTEXT_PASSWORD, clearTextProblems(state, hosts));
-            boolean areStandbysKnown = isSearching;
             isSearching = state.isDemoting()
                     || (state.isFollowing() && survey.problem().isPresent());
             context.problems().report(TOPIC, survey.problem().stream().toList());
@@ -133,8 +138,7 @@ final class SourceWatch implements AutoCloseable {
             recordLogicalSlots(survey, hosts);
             if (state.isFollowing() && survey.problem().isEmpty()) {
                 advanceSlot(
-                        view,
-                        hosts.session(survey.primary().orElseThrow().server().address()));
+                        view, hosts.session(survey.live().orElseThrow().server().address()));
             }
         } catch (OperationFailed | SQLException e) {
             throw new IOException(e.getMessage(), e);

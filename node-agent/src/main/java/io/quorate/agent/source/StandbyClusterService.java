@@ -15,6 +15,7 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.slots.SeenSlots;
 import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.agent.rpc.GrpcResponses;
 import io.quorate.agent.rpc.OperatorCommands;
@@ -38,6 +39,7 @@ import io.quorate.proto.v1.StandbyClusterServiceGrpc;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -99,15 +101,43 @@ public final class StandbyClusterService extends StandbyClusterServiceGrpc.Stand
                 survey = new SourceSurvey(levelView(state), survey.hosts());
                 checkpoint = shutdownCheckpoint(server, survey.view().positionOf(self));
             }
-            return new PromotionCheck(
+            RoleChange change = new PromotionCheck(
                             survey,
                             self,
                             checkpoint,
                             wanted,
                             request.getSourceIsOff(),
+                            request.getIgnoreUnknownRole(),
                             RequestChecks.requestedBy(request.getRequestedBy()))
                     .run();
+            return state.isFollowing() && change.verdict() != Verdict.NOT_YET
+                    ? change.withFindings(warnings(server, survey, request.getDryRun()))
+                    : change;
         });
+    }
+
+    /** Returns what a promotion changes for applications. Only a dry run waits for a new comparison with the source. */
+    private List<String> warnings(ServerContext server, SourceSurvey survey, boolean isDryRun) {
+        List<String> warnings = new ArrayList<>();
+        if (survey.view().state().isFollowingStandby()) {
+            warnings.add(SourceContents.UNSEEN_SLOTS);
+        }
+        try {
+            if (survey.live().isPresent()) {
+                SourceAccess rules = watch.orElseThrow().rules();
+                if (isDryRun) {
+                    rules.check(survey.view().state());
+                }
+                rules.differences().forEach(text -> warnings.add(self + ": " + text));
+            }
+            SourceContents.slots(new SeenSlots(server).names()).ifPresent(warnings::add);
+            try (ServerSession session = server.sessions().openQuickly(Deadline.in(SourceProbe.TIMEOUT))) {
+                SourceContents.subscriptions(session).ifPresent(warnings::add);
+            }
+        } catch (IOException | SQLException e) {
+            warnings.add(self + " could not list all differences, slots and subscriptions: " + e.getMessage());
+        }
+        return warnings.stream().map(text -> "warning: " + text).toList();
     }
 
     @Override

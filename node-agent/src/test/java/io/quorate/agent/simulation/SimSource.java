@@ -53,6 +53,7 @@ record SimSource(World world, World other) {
                                         .flatMap(end -> wal.shutdownCheckpoint()),
                                 Optional.empty(),
                                 isConfirmed,
+                                false,
                                 "a test")
                         .run());
     }
@@ -83,7 +84,7 @@ record SimSource(World world, World other) {
     private SourceHost ask(Host from, SimPostgres server) {
         String address = other.newest().latestMember(server.node).orElseThrow().postgresAddress();
         if (!server.respondsTo(server) || !world.network().isOpenBothWays(from.id(), server.node)) {
-            return new SourceHost.Unknown(address, "does not respond", false);
+            return new SourceHost.Unknown(address, "does not respond", SourceHost.Cause.SILENT);
         }
         Wal wal = server.disk.flushedWal();
         Set<NodeId> follows = server.demotedAt().isPresent()

@@ -115,8 +115,7 @@ final class StandbyClusterRun {
             partition(1, 3 * SECOND);
             standby.promote(true, change -> true);
         } else if (active.world.newest().isFollowing()) {
-            // After a rehearsal, the source's timeline can be the older one, which needs a confirmation.
-            standby.promote(outcomes.contains(Outcome.REHEARSED), this::keepsAllWrites);
+            standby.promote(false, this::keepsAllWrites);
             active.promote(isRepaired && standby.cannotCatchUp(), this::keepsAllWrites);
         } else {
             standby.promote(false, change -> true);

@@ -3,7 +3,10 @@ package io.quorate.agent.source;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.config.ConnectionString;
+import io.quorate.agent.decision.source.SourceHost;
+import io.quorate.agent.decision.source.SourceHost.Cause;
 import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.HbaText;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
@@ -17,6 +20,8 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.PostgresSettings;
+import io.quorate.consensus.model.SettingsVersion;
 import io.quorate.consensus.model.Source;
 import io.quorate.consensus.model.SourceLogin;
 import io.quorate.consensus.model.SourceServer;
@@ -29,6 +34,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -208,15 +214,128 @@ class SourceAccessIT {
         assertThat(check("")).contains("'host all bob all reject'").doesNotContain("anna");
     }
 
+    @Test
+    void only_a_host_that_does_not_answer_counts_as_silent() throws Exception {
+        assertThat(cause("")).as("no rule").isEqualTo(Cause.ERROR);
+        rules("host postgres quorate_replication all md5");
+        assertThat(cause("")).as("no rule for replication").isEqualTo(Cause.ERROR);
+        rules(NODES + "md5");
+        assertThat(cause("sslmode=verify-full sslrootcert=~/server.crt host=127.0.0.1"))
+                .isEqualTo(Cause.ERROR);
+        assertThat(cause("sslmode=verify-full sslrootcert=~/other.crt")).isEqualTo(Cause.ERROR);
+        assertThat(cause("sslrootcert=~/absent sslmode=verify-ca")).isEqualTo(Cause.ERROR);
+        shell("psql -c \"ALTER ROLE quorate_replication PASSWORD 'changed'\"");
+        assertThat(cause("")).isEqualTo(Cause.ERROR);
+        shell("pg_ctl stop -D data");
+        assertThat(cause("")).isEqualTo(Cause.SILENT);
+    }
+
+    @Test
+    void the_check_names_subscriptions_and_what_would_break_a_clone() throws Exception {
+        rules(NODES + "md5");
+        shell("""
+                psql -c "CREATE SUBSCRIPTION feed CONNECTION 'host=$PWD/none password=hidden' PUBLICATION p WITH (connect = false)"
+                mkdir space; psql -c 'ALTER SUBSCRIPTION feed ENABLE' -c "CREATE TABLESPACE space LOCATION '$PWD/space'"
+                echo "include_if_exists '$PWD/optional.conf'" >>data/postgresql.conf
+                """);
+        assertThat(check("")).contains("is ready", "feed in database postgres").doesNotContain("hidden");
+        shell("""
+                mkdir -m 0 data/lost+found; ln -sfn $PWD/absent/space data/new; mv -T data/new data/pg_tblspc/*
+                echo "include '$PWD/absent.conf'" >>data/postgresql.conf
+                psql -c "SELECT pg_create_physical_replication_slot('s' || generate_series(1, 10))"
+                """);
+        assertThat(check(""))
+                .contains(
+                        "lost+found",
+                        "cannot write to the tablespace",
+                        "absent.conf, which",
+                        "raise max_replication_slots")
+                .doesNotContain("is ready");
+        shell("rmdir data/lost+found");
+    }
+
+    @Test
+    void a_node_follows_large_segments_and_a_rewind_keeps_the_cluster_wide_parameters() throws Exception {
+        rules(NODES + "md5");
+        shell("""
+                psql -c "ALTER SYSTEM SET work_mem = '7MB'"
+                pg_ctl stop -D data; pg_resetwal --wal-segsize=64 data
+                sed -i /^m.._wal_size/d data/postgresql.conf; sed -i 's/$/ --min_wal_size=128MB/' data/postmaster.opts
+                pg_ctl restart -D data -l log
+                """);
+        follow(source(""));
+        assertThat(node.nodeSettings().problems(parameter("min_wal_size", "80MB"), LIMIT))
+                .singleElement()
+                .asString()
+                .contains("at least 128MB");
+        assertThat(node.nodeSettings().problems(parameter("min_wal_size", "128MB"), LIMIT))
+                .isEmpty();
+
+        SettingsVersion version = new SettingsVersion(1, parameter("work_mem", "9MB"), "a test", 0);
+        node.nodeSettings().recorded(version);
+        node.nodeSettings().apply(version, LIMIT);
+        node.execute("ALTER SYSTEM RESET work_mem");
+        servers.promote(node, 5);
+        node.done(node.server().stopFast(LIMIT));
+        shell("psql -c 'CREATE TABLE later ()'");
+        node.done(node.server().rewindTo(Upstream.ofSource(source(""), address, new Epoch(6)), LIMIT));
+        assertThat(node.query("SELECT setting FROM pg_file_settings WHERE name = 'work_mem'"))
+                .containsExactly("9MB");
+    }
+
+    private static PostgresSettings parameter(String name, String value) {
+        return new PostgresSettings(Map.of(name, value), List.of(), List.of());
+    }
+
+    private Cause cause(String options) throws InterruptedException {
+        try (SourceProbe probe = new SourceProbe(source(options), PASSWORD, LIMIT)) {
+            return ((SourceHost.Unknown) probe.ask(List.of(), false).get(0)).cause();
+        }
+    }
+
+    @Test
+    void a_node_clones_and_follows_a_standby_of_the_source() throws Exception {
+        rules(NODES + "md5\nlocal replication postgres trust");
+        ServerConfig relay = servers.node(2).settings();
+        shell(
+                "pg_basebackup -R -c fast -N -D %1$s; pg_ctl start -D %1$s -l relay.log -o \"-h 127.0.0.1 -p %2$d -k $PWD --hba_file=$PWD/hba\""
+                        .formatted(relay.data(), relay.port()));
+        servers.await(
+                () -> plain.runManually(
+                                "psql",
+                                "-XAt",
+                                "-Upostgres",
+                                "-h" + home,
+                                "-p" + relay.port(),
+                                "-cTABLE pg_stat_wal_receiver")
+                        .output()
+                        .contains("streaming"),
+                () -> "the standby streams");
+        shell("echo 'host all postgres all md5' >>hba; pg_ctl reload -D " + relay.data());
+        Source source = source("port=" + relay.port());
+        assertThat(check("port=" + relay.port())).contains("is ready", "follows a standby");
+        try (SourceProbe probe = new SourceProbe(source, PASSWORD, LIMIT)) {
+            follow(source, ((SourceHost.Known) probe.ask(List.of(), true).get(0)).server());
+            shell("psql -c 'CREATE TABLE later ()'; pg_ctl stop -D data");
+            servers.await(
+                    () -> node.query("SELECT to_regclass('later')::text").contains("later"), () -> "the table arrives");
+            assertThat(probe.ask(List.of(), true).get(0).describe()).doesNotContain("receives WAL");
+        }
+        assertThat(check("port=" + relay.port())).doesNotContain("is ready");
+    }
+
     private ClusterState follow(Source source) {
-        SourceServer server = new SourceServer(address, true, new WalPosition(new Timeline(1), new Lsn(1)), List.of());
+        return follow(source, new SourceServer(address, true, new WalPosition(new Timeline(1), new Lsn(1)), List.of()));
+    }
+
+    private ClusterState follow(Source source, SourceServer server) {
         ClusterState state = ClusterStates.bootstrapped()
                 .change()
                 .standby(Optional.of(new StandbyCluster(
                         StandbyCluster.Phase.FOLLOWING, source, Epoch.NONE, Optional.of(server), Optional.empty())))
                 .build();
         node.server().context().cluster().set(state);
-        Upstream upstream = Upstream.ofSource(source, address, new Epoch(1));
+        Upstream upstream = Upstream.ofSource(source, server.address(), new Epoch(1));
         node.done(node.server().cloneFrom(upstream, LIMIT));
         node.done(node.server().startFenced(LIMIT));
         node.done(node.server().follow(upstream, LIMIT));

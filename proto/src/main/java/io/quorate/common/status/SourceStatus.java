@@ -58,6 +58,7 @@ public final class SourceStatus {
                 .findFirst()
                 .or(() -> isFollowing(status)
                                 && !status.getStandby().getUpstream().getPrimary()
+                                && !status.getStandby().getUpstream().getRelay()
                         ? Optional.of("no source host is known to be a primary")
                         : Optional.empty());
     }

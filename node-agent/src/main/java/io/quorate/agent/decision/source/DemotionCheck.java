@@ -14,6 +14,7 @@ import io.quorate.consensus.model.WalPosition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -75,7 +76,12 @@ public record DemotionCheck(SourceSurvey survey, Source source, boolean acceptsS
         }
         return RoleChange.accepted(
                 command,
-                "no server accepts writes until the source is promoted, and unlogged tables are emptied",
+                "no server accepts writes until the source is promoted, and unlogged tables are emptied"
+                        + survey.possiblePrimaries().stream()
+                                .map(
+                                        host -> "; but if " + host.address()
+                                                + " is a primary already, the commits that it lacks are discarded from this cluster")
+                                .collect(Collectors.joining()),
                 findings);
     }
 

@@ -34,6 +34,7 @@ import java.util.stream.Stream;
  *
  * @param checkpoint the start of the shutdown checkpoint, if this node's WAL ends with one at its position in the view
  * @param wanted the node that the operator has chosen
+ * @param ignoresUnknownRoles true if the operator has checked the hosts that answer, but do not show whether a primary runs
  */
 public record PromotionCheck(
         SourceSurvey survey,
@@ -41,7 +42,12 @@ public record PromotionCheck(
         Optional<WalPosition> checkpoint,
         Optional<NodeId> wanted,
         boolean isConfirmed,
+        boolean ignoresUnknownRoles,
         String requestedBy) {
+    static final String PAUSED = "the cluster is paused or stopped: run 'clusterctl resume' first";
+    private static final String OVERRIDE =
+            "if you have made sure that the source has no primary, add --ignore-unknown-role";
+
     public RoleChange run() {
         ClusterState state = view().state();
         if (!state.isFollowing() && !state.isDemoting()) {
@@ -50,11 +56,20 @@ public record PromotionCheck(
                     : result(Verdict.REFUSED, "this is not a standby cluster");
         }
         Optional<Known> primary = survey.primary();
+        Optional<NodeId> best = best();
         if (primary.isPresent()) {
+            if (state.isFollowing() && !isConfirmed && !isStandby(self) && best.isPresent()) {
+                // Only a running standby can compare itself with the source.
+                return forwardTo(best.get());
+            }
             return result(
-                    Verdict.REFUSED,
-                    "the source host " + primary.get().server().address()
-                            + " is a primary: demote or stop the source first");
+                            Verdict.REFUSED,
+                            "the source host " + primary.get().server().address()
+                                    + " is a primary: demote or stop the source first")
+                    .withFindings(state.isFollowing() ? new CutoverOutlook(this).findings() : List.of());
+        }
+        if (state.isDemoting() && unknownRole().isPresent()) {
+            return unknownRole().get();
         }
         if (state.isDemoting()) {
             return RoleChange.accepted(
@@ -73,27 +88,55 @@ public record PromotionCheck(
                             .toList());
         }
         if (state.isLeasePaused()) {
-            return result(Verdict.REFUSED, "the cluster is paused or stopped: run 'clusterctl resume' first");
+            return result(Verdict.REFUSED, PAUSED);
         }
-        Optional<NodeId> best = candidates()
-                .filter(node -> wanted.map(node::equals).orElse(true))
-                .max(rank());
         if (best.isEmpty()) {
-            return result(
-                    Verdict.NOT_YET,
-                    wanted.map(node -> node + " is not").orElse("no node is")
-                            + " a running standby that can be promoted: see 'clusterctl status'");
+            return result(Verdict.NOT_YET, noCandidate());
         }
         if (!best.get().equals(self)) {
-            return new RoleChange(
-                    Verdict.NOT_YET,
-                    best.get() + " is the best candidate",
-                    survey.descriptions(),
-                    best,
-                    false,
-                    Optional.empty());
+            return forwardTo(best.get());
         }
-        return delay().map(reason -> result(Verdict.NOT_YET, reason)).orElseGet(this::decide);
+        return unknownRole()
+                .or(this::unseenPrimary)
+                .or(() -> delay().map(reason -> result(Verdict.NOT_YET, reason)))
+                .orElseGet(this::decide);
+    }
+
+    String noCandidate() {
+        return wanted.map(node -> node + " is not").orElse("no node is")
+                + " a running standby that can be promoted: see 'clusterctl status'";
+    }
+
+    Optional<NodeId> best() {
+        return candidates()
+                .filter(node -> wanted.map(node::equals).orElse(true))
+                .max(rank());
+    }
+
+    /** Returns true if the hosts with unknown roles are known not to accept writes. */
+    private boolean areUnknownRolesHarmless() {
+        return ignoresUnknownRoles || isSourceDemoted();
+    }
+
+    private Optional<RoleChange> unknownRole() {
+        return survey.possiblePrimaries().stream()
+                .findFirst()
+                .filter(host -> !areUnknownRolesHarmless())
+                .map(host -> result(
+                        Verdict.REFUSED,
+                        "the source host " + host.address() + " may be a primary: correct its error or stop it; "
+                                + OVERRIDE));
+    }
+
+    private Optional<RoleChange> unseenPrimary() {
+        return survey.live()
+                .filter(host -> checkpoint.isEmpty() && !ignoresUnknownRoles)
+                .map(host -> result(
+                                Verdict.REFUSED,
+                                "the source host " + host.server().address()
+                                        + " is still connected to a server that may be a primary: stop that server, or wait for wal_receiver_timeout if it is lost; "
+                                        + OVERRIDE)
+                        .withFindings(new CutoverOutlook(this).findings()));
     }
 
     private ClusterView view() {
@@ -148,7 +191,7 @@ public record PromotionCheck(
     }
 
     /** Returns false if the node's timeline is not part of the source's history, although its number suggests so. */
-    private boolean sharesHistory(NodeId node) {
+    boolean sharesHistory(NodeId node) {
         return !awaitsRewind(node)
                 && status(node).remarks().problems().stream()
                         .noneMatch(problem -> problem.code() == ProblemCode.WAL_DIVERGED);
@@ -168,8 +211,10 @@ public record PromotionCheck(
     /** Returns why waiting would keep more of the source's WAL, or would show a primary. */
     private Optional<String> delay() {
         for (SourceHost host : survey.hosts()) {
-            if (host instanceof SourceHost.Unknown unknown && unknown.isInTransition() && !isSourceDemoted()) {
-                return Optional.of(host.describe());
+            if (host instanceof SourceHost.Unknown unknown
+                    && unknown.cause() == SourceHost.Cause.IN_TRANSITION
+                    && !areUnknownRolesHarmless()) {
+                return Optional.of(host.describe() + "; " + OVERRIDE);
             }
             if (host instanceof Known known && !end(self).reaches(known.server().position())) {
                 return Optional.of(known.server().address() + " has WAL that " + self
@@ -178,6 +223,12 @@ public record PromotionCheck(
                                 : " can receive only after a rewind, which needs a primary: promote the source again and repeat the demotion, or ")
                         + "stop that server to give up its WAL");
             }
+        }
+        Optional<NodeId> formerHost = stoppedInPlace();
+        if (formerHost.isPresent() && wanted.isEmpty() && (checkpoint.isEmpty() || missingBytes() > 0)) {
+            return Optional.of("the stopped source server on " + formerHost.get() + " may have WAL that " + self
+                    + " lacks: create standby.signal in its data directory, so that its agent adopts it, or add --to "
+                    + self + " to give up that WAL");
         }
         if (checkpoint.isPresent()) {
             return status(self).bytesToReplay() > 0
@@ -196,6 +247,30 @@ public record PromotionCheck(
                         + " to continue without it");
     }
 
+    /** Returns a member that has the data of a stopped source host. Its agent adopts only a standby before the promotion. */
+    private Optional<NodeId> stoppedInPlace() {
+        return survey.unknown()
+                .filter(host -> host.cause() == SourceHost.Cause.SILENT)
+                .flatMap(host -> host.member().flatMap(view()::fresh).stream())
+                .filter(status -> status.role() == NodeRole.UNKNOWN
+                        && Set.of(NodeState.RUNNING, NodeState.STOPPED, NodeState.STARTING)
+                                .contains(status.state()))
+                .map(NodeStatus::node)
+                .findFirst();
+    }
+
+    /**
+     * Returns true if the source wrote this position after every point at which this cluster left its history. A checkpoint
+     * there cannot have served an earlier promotion, although its timeline can be older than that of a discarded rehearsal.
+     */
+    boolean isAfterOwnPromotions(WalPosition position) {
+        return !isOwn(position.timeline())
+                && view().state().history().stream()
+                        .filter(own ->
+                                !isOwn(own.parentTimeline()) || !own.timeline().isAfter(own.parentTimeline()))
+                        .allMatch(own -> position.reaches(new WalPosition(own.parentTimeline(), own.forkLsn())));
+    }
+
     /**
      * Returns true if the source was demoted to follow this cluster, at the checkpoint that ends this node's WAL. Recovery
      * alone proves nothing, because a source in its own switchover looks the same. A Quorate cluster records the checkpoint in
@@ -203,10 +278,8 @@ public record PromotionCheck(
      * because a single one may have missed a promotion.
      */
     private boolean isSourceDemoted() {
-        boolean isSourcesCheckpoint = checkpoint
-                .filter(at -> view().state().history().stream()
-                        .allMatch(own -> at.timeline().isAfter(own.timeline())))
-                .isPresent();
+        boolean isSourcesCheckpoint =
+                checkpoint.filter(this::isAfterOwnPromotions).isPresent();
         Stream<Known> followers =
                 survey.known().filter(host -> host.follows().stream().anyMatch(this::isStandby));
         return isSourcesCheckpoint
@@ -250,7 +323,7 @@ public record PromotionCheck(
                 .filter(member -> !isComplete && view().positionOf(member.id()).isEmpty())
                 .forEach(member ->
                         findings.add(member.id() + " has not reported its WAL position, and may have more WAL"));
-        findings.addAll(differencesFromSource());
+        view().state().members().keySet().forEach(node -> findings.addAll(warningsOf(node, node.equals(self))));
         String loss = isLossless
                 ? "no loss: " + self
                         + " has replayed the source's shutdown checkpoint, and no source host has later WAL"
@@ -260,6 +333,7 @@ public record PromotionCheck(
                         : "the source's commits after " + end(self) + " are lost"
                                 + (missing > 0 ? ", which is at least " + missing + " bytes of WAL" : "");
         if (!isSafe && !isConfirmed) {
+            survey.known().forEach(host -> host.flaw().ifPresent(findings::add));
             findings.add(loss);
             return new RoleChange(
                     Verdict.NEEDS_CONFIRMATION,
@@ -288,20 +362,28 @@ public record PromotionCheck(
                 Optional.of(new SourceCommand.Promote(last, copies, !isSafe, missing, reason)));
     }
 
-    /** Returns the problems of all nodes with the source's rules, and the other differences of the new primary. */
-    private List<String> differencesFromSource() {
-        return view().state().members().keySet().stream()
-                .flatMap(node -> view().fresh(node).stream())
-                .flatMap(status -> status.remarks().all().stream()
-                        .filter(remark -> remark.code() == ProblemCode.ACCESS_WIDER_THAN_SOURCE
-                                || remark.code() == ProblemCode.SOURCE_RULES_MISSING
-                                || (remark.code() == ProblemCode.SOURCE_DIFFERS
-                                        && status.node().equals(self)))
-                        .map(remark -> "warning: " + status.node() + ": " + remark.text()))
+    /** Returns the node's problems with the source's rules, and optionally its other differences from the source. */
+    List<String> warningsOf(NodeId node, boolean withDifferences) {
+        return view().fresh(node).stream()
+                .flatMap(status -> status.remarks().all().stream())
+                .filter(remark -> remark.code() == ProblemCode.ACCESS_WIDER_THAN_SOURCE
+                        || remark.code() == ProblemCode.SOURCE_RULES_MISSING
+                        || (remark.code() == ProblemCode.SOURCE_DIFFERS && withDifferences))
+                .map(remark -> "warning: " + node + ": " + remark.text())
                 .toList();
     }
 
     private RoleChange result(Verdict verdict, String reason) {
         return RoleChange.of(verdict, reason, survey.descriptions());
+    }
+
+    private RoleChange forwardTo(NodeId best) {
+        return new RoleChange(
+                Verdict.NOT_YET,
+                best + " is the best candidate",
+                survey.descriptions(),
+                Optional.of(best),
+                false,
+                Optional.empty());
     }
 }

@@ -48,6 +48,11 @@ public record RoleChange(
 
     public RoleChange withFindings(List<String> more) {
         return new RoleChange(
-                verdict, reason, Stream.concat(findings.stream(), more.stream()).toList(), node, isLossless, command);
+                verdict,
+                reason,
+                Stream.concat(findings.stream(), more.stream()).distinct().toList(),
+                node,
+                isLossless,
+                command);
     }
 }

@@ -1,7 +1,10 @@
 package io.quorate.agent.decision.source;
 
+import io.quorate.agent.decision.source.SourceHost.Cause;
 import io.quorate.agent.decision.source.SourceHost.Known;
+import io.quorate.agent.decision.source.SourceHost.Unknown;
 import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.NodeRole;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
 import io.quorate.consensus.command.SourceCommand;
@@ -28,19 +31,42 @@ public record SourceSurvey(ClusterView view, List<SourceHost> hosts) {
         hosts = hosts.stream()
                 .map(host ->
                         host instanceof Known known && system.isPresent() && known.systemIdentifier() != system.get()
-                                ? new SourceHost.Unknown(
+                                ? new Unknown(
                                         known.server().address(),
                                         "has other data: its system identifier is "
                                                 + Long.toUnsignedString(known.systemIdentifier()) + " with PostgreSQL "
                                                 + known.majorVersion() + ", but the cluster's is "
                                                 + Long.toUnsignedString(system.get()),
-                                        false)
+                                        Cause.OTHER_DATA)
                                 : host)
                 .toList();
     }
 
     Stream<Known> known() {
         return hosts.stream().filter(Known.class::isInstance).map(Known.class::cast);
+    }
+
+    Stream<Unknown> unknown() {
+        return hosts.stream().filter(Unknown.class::isInstance).map(Unknown.class::cast);
+    }
+
+    /** Returns the hosts that answer with an error, except the servers that this cluster's agents run. */
+    List<Unknown> possiblePrimaries() {
+        return unknown()
+                .filter(host -> host.cause() == Cause.ERROR)
+                .filter(host -> host.member()
+                        .flatMap(view::fresh)
+                        .filter(status -> status.role() != NodeRole.UNKNOWN)
+                        .isEmpty())
+                .toList();
+    }
+
+    /** Returns the primary, or else a standby that receives WAL from an unseen server. */
+    public Optional<Known> live() {
+        return primary()
+                .or(() -> known().filter(host -> host.server().isRelay())
+                        .max(Comparator.comparing(this::isRecorded)
+                                .thenComparing(host -> host.server().position(), BY_WAL)));
     }
 
     List<String> descriptions() {
@@ -92,6 +118,8 @@ public record SourceSurvey(ClusterView view, List<SourceHost> hosts) {
         }
         return primary()
                 .filter(this::isCurrent)
+                .or(() -> live().filter(
+                                host -> isCurrent(host) && canRecordRelay() && (isRecorded(host) || hasLostUpstream())))
                 .or(() -> mostAdvanced()
                         .filter(host -> isCurrent(host)
                                 && state.systemIdentifier().isPresent()
@@ -99,12 +127,29 @@ public record SourceSurvey(ClusterView view, List<SourceHost> hosts) {
                                 && isNeeded(host)))
                 .or(() -> known().filter(host -> isRecorded(host) && isCurrent(host))
                         .findFirst())
-                .filter(host -> state.isFollowing() && !state.sourceServer().equals(Optional.of(host.server())))
-                .map(this::reportOf);
+                .map(this::reportOf)
+                .filter(report -> state.isFollowing() && !state.sourceServer().equals(Optional.of(report.server())));
+    }
+
+    private boolean canRecordRelay() {
+        return view.state().formatVersion() >= SourceServer.RELAY_FORMAT;
+    }
+
+    /** Returns false while any node can use the recorded host, so that nodes with different routes do not overrule each other. */
+    private boolean hasLostUpstream() {
+        return view.state().sourceServer().isEmpty()
+                || (!streamsFromUnseenHost()
+                        && view.promotableExcept(Optional.empty()).stream()
+                                .flatMap(member -> view.fresh(member.id()).stream())
+                                .allMatch(status -> status.remarks().problems().stream()
+                                        .anyMatch(problem -> problem.code() == ProblemCode.SOURCE_UNAVAILABLE)));
     }
 
     private SourceCommand.Report reportOf(Known host) {
-        return new SourceCommand.Report(view.state().lastEpoch(), host.systemIdentifier(), host.server());
+        return new SourceCommand.Report(
+                view.state().lastEpoch(),
+                host.systemIdentifier(),
+                host.server().withRelay(host.server().isRelay() && canRecordRelay()));
     }
 
     /** Returns true if the host has a later timeline than the recorded one, or WAL that a member lacks. */
@@ -127,15 +172,24 @@ public record SourceSurvey(ClusterView view, List<SourceHost> hosts) {
             return primary()
                     .map(host -> ProblemCode.SOURCE_IS_PRIMARY.remark(
                             "the source host " + host.server().address() + " is a primary too, on timeline "
-                                    + host.server().position().timeline() + ": its writes do not reach this cluster"));
+                                    + host.server().position().timeline() + ": its writes do not reach this cluster"))
+                    .or(() -> possiblePrimaries().stream()
+                            .findFirst()
+                            .map(host -> ProblemCode.SOURCE_ROLE_UNKNOWN.remark(
+                                    "a source host may be a primary too: " + host.describe())));
         }
-        if (primary().filter(this::isCurrent).isPresent()) {
+        if (live().filter(this::isCurrent)
+                .filter(host -> host.server().isPrimary() || (isRecorded(host) && canRecordRelay()))
+                .isPresent()) {
             return Optional.empty();
         }
         return Optional.of(ProblemCode.SOURCE_UNAVAILABLE.remark(primary()
                 .map(host -> "the source's primary " + host.server().address() + " is on the older timeline "
                         + host.server().position().timeline()
                         + ": run 'clusterctl standby-cluster demote' again to be rewound to it")
-                .orElseGet(() -> "no source host is a primary: " + String.join("; ", descriptions()))));
+                .orElseGet(() -> (known().count() == hosts.size()
+                                ? "no source host is a primary: "
+                                : "could not determine whether the source has a primary: ")
+                        + String.join("; ", descriptions()))));
     }
 }

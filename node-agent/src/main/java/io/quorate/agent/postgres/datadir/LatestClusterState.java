@@ -32,4 +32,9 @@ public final class LatestClusterState {
     public Optional<StandbyCluster> standby() {
         return state.flatMap(ClusterState::standby);
     }
+
+    /** Returns true if this node's cluster is known to follow a standby of its source. */
+    public boolean isFollowingStandby() {
+        return state.filter(ClusterState::isFollowingStandby).isPresent();
+    }
 }

@@ -62,7 +62,7 @@ final class BaseBackup implements CloneSource {
     @Override
     public Map<String, String> check(boolean isReceiving, Deadline deadline) throws OperationFailed {
         RejoinSource source = new RejoinSource(context, upstream, deadline);
-        if (isPrimary()) {
+        if (isPrimary() && !context.cluster().isFollowingStandby()) {
             // The connection of this node's own WAL receiver becomes free when the server is stopped.
             source.requireReady(CONNECTIONS - (isReceiving ? 1 : 0));
         } else {

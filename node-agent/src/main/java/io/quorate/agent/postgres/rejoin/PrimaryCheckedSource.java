@@ -81,6 +81,10 @@ record PrimaryCheckedSource(ServerContext context, CloneSource source, List<Upst
                             "could not check the copy of {} for missing relation data: {}",
                             name(),
                             String.join("; ", reasons));
+        } else if (isOfStandby && isRelay(primary.get())) {
+            LOG.atInfo().log(
+                    "did not check the copy of {} for missing relation data, because the source's primary is not reachable",
+                    name());
         } else if (isOfStandby) {
             progress.phase("comparing the copy with " + primary.get().node());
             compare(directory, primary.get(), Deadline.in(stallLimit));
@@ -102,7 +106,8 @@ record PrimaryCheckedSource(ServerContext context, CloneSource source, List<Upst
             try {
                 if (new RejoinSource(context, server, Deadline.in(WAIT))
                         .run(session -> session.isTrue(
-                                "SELECT NOT pg_is_in_recovery() AND system_identifier = ?::bigint FROM pg_control_system()",
+                                "SELECT (?::boolean OR NOT pg_is_in_recovery()) AND system_identifier = ?::bigint FROM pg_control_system()",
+                                Boolean.toString(isRelay(server)),
                                 Long.toString(system)))) {
                     return Optional.of(server);
                 }
@@ -112,5 +117,10 @@ record PrimaryCheckedSource(ServerContext context, CloneSource source, List<Upst
             }
         }
         return Optional.empty();
+    }
+
+    /** Returns true for the standby of a source from which the copy catches up. */
+    private boolean isRelay(Upstream server) {
+        return server.isSource() && context.cluster().isFollowingStandby();
     }
 }

@@ -2,16 +2,20 @@ package io.quorate.agent.decision.source;
 
 import static io.quorate.agent.decision.operator.TestCluster.A;
 import static io.quorate.agent.decision.operator.TestCluster.B;
+import static io.quorate.agent.decision.source.TestSurveys.REFUSING;
 import static io.quorate.agent.decision.source.TestSurveys.SILENT;
 import static io.quorate.agent.decision.source.TestSurveys.at;
 import static io.quorate.agent.decision.source.TestSurveys.demoted;
 import static io.quorate.agent.decision.source.TestSurveys.follower;
 import static io.quorate.agent.decision.source.TestSurveys.primary;
+import static io.quorate.agent.decision.source.TestSurveys.relay;
 import static io.quorate.agent.decision.source.TestSurveys.standby;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.decision.operator.TestCluster;
 import io.quorate.agent.decision.source.RoleChange.Verdict;
+import io.quorate.agent.observation.NodeState;
+import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.model.NodeId;
@@ -28,6 +32,7 @@ class PromotionCheckTest {
     private final TestSurveys surveys = new TestSurveys();
     private Optional<NodeId> wanted = Optional.empty();
     private boolean endsWithCheckpoint = true;
+    private boolean ignoresUnknownRoles;
 
     @Test
     void a_primary_or_a_pause_refuses_even_a_confirmed_promotion() {
@@ -71,7 +76,7 @@ class PromotionCheckTest {
     @Test
     void a_promotion_waits_for_wal_that_can_still_arrive_or_be_replayed() {
         assertThat(check(true, standby("s1", at(6, 1200))).verdict()).isEqualTo(Verdict.NOT_YET);
-        assertThat(check(true, new SourceHost.Unknown("s1:5432", "is starting", true))
+        assertThat(check(true, new SourceHost.Unknown("s1:5432", "is starting", SourceHost.Cause.IN_TRANSITION))
                         .verdict())
                 .isEqualTo(Verdict.NOT_YET);
         surveys.cluster.reports(TestSurveys.node(A, 6, 1100).replayed(1000));
@@ -133,13 +138,69 @@ class PromotionCheckTest {
         assertThat(change.reason()).contains("promote the source again");
     }
 
+    @Test
+    void a_host_that_answers_with_an_error_needs_its_own_override() {
+        assertThat(check(true, REFUSING).verdict()).isEqualTo(Verdict.REFUSED);
+        assertThat(check(false, demoted(END, CHECKPOINT), REFUSING).verdict()).isEqualTo(Verdict.ACCEPTED);
+        ignoresUnknownRoles = true;
+        assertThat(check(false, REFUSING).verdict()).isEqualTo(Verdict.NEEDS_CONFIRMATION);
+        assertThat(command(check(true, REFUSING)).isConfirmed()).isTrue();
+        assertThat(check(true, primary("s1", END)).verdict()).isEqualTo(Verdict.REFUSED);
+    }
+
+    @Test
+    void a_standby_that_still_receives_wal_shows_that_the_source_is_not_off() {
+        endsWithCheckpoint = false;
+        assertThat(check(true, relay(END)).verdict()).isEqualTo(Verdict.REFUSED);
+        ignoresUnknownRoles = true;
+        assertThat(check(true, relay(END)).verdict()).isEqualTo(Verdict.ACCEPTED);
+    }
+
+    @Test
+    void a_checkpoint_after_a_discarded_rehearsal_proves_a_demotion_but_a_used_one_does_not() {
+        surveys.cluster.promoted(B, 7, 6);
+        surveys.nodesAt(4, 9100);
+        assertThat(check(false, follower(at(4, 9100))).verdict()).isEqualTo(Verdict.ACCEPTED);
+        surveys.nodesAt(4, 9000);
+        assertThat(check(false, demoted(at(4, 9000), at(4, 8900))).verdict()).isEqualTo(Verdict.NEEDS_CONFIRMATION);
+    }
+
+    @Test
+    void a_promotion_in_place_waits_for_the_last_wal_of_the_former_primary() {
+        SourceHost former =
+                new SourceHost.Unknown("node-b:5432", "does not respond", SourceHost.Cause.SILENT, Optional.of(B));
+        surveys.cluster.reports(
+                StatusBuilder.unknown(B.name(), NodeState.STOPPED).noPosition());
+        assertThat(check(true, former).verdict()).isEqualTo(Verdict.ACCEPTED);
+        endsWithCheckpoint = false;
+        assertThat(check(true, former).verdict()).isEqualTo(Verdict.NOT_YET);
+        assertThat(check(true, SILENT).verdict()).isEqualTo(Verdict.ACCEPTED);
+        wanted = Optional.of(A);
+        assertThat(check(true, former).verdict()).isEqualTo(Verdict.ACCEPTED);
+    }
+
+    @Test
+    void the_obstacles_of_the_cutover_are_shown_while_the_source_runs() {
+        SourceHost.Known source = primary("s1", END);
+        surveys.recorded(source);
+        List.of(A, B, TestCluster.C)
+                .forEach(node ->
+                        surveys.cluster.reports(TestSurveys.node(node, 6, 1100).state(NodeState.STREAMING)));
+        assertThat(check(false, source).findings().toString())
+                .contains("no confirmation")
+                .doesNotContain("obstacle");
+        surveys.cluster.pause(PauseState.Kind.PAUSED).silent(B);
+        assertThat(check(false, source, REFUSING).findings().toString())
+                .contains("--source-is-off will be", "--ignore-unknown-role", "is paused", "node-b is not streaming");
+    }
+
     private RoleChange check(boolean isConfirmed, SourceHost... hosts) {
         SourceSurvey survey = surveys.of(hosts);
         Optional<WalPosition> checkpoint = survey.view()
                 .positionOf(A)
                 .filter(end -> endsWithCheckpoint)
                 .map(end -> at(end.timeline().number(), end.lsn().value() - 100));
-        return new PromotionCheck(survey, A, checkpoint, wanted, isConfirmed, "ops").run();
+        return new PromotionCheck(survey, A, checkpoint, wanted, isConfirmed, ignoresUnknownRoles, "ops").run();
     }
 
     private static SourceCommand.Promote command(RoleChange change) {

@@ -1,15 +1,21 @@
 package io.quorate.agent.decision.source;
 
 import static io.quorate.agent.decision.operator.TestCluster.B;
+import static io.quorate.agent.decision.source.TestSurveys.REFUSING;
 import static io.quorate.agent.decision.source.TestSurveys.SILENT;
 import static io.quorate.agent.decision.source.TestSurveys.at;
 import static io.quorate.agent.decision.source.TestSurveys.primary;
+import static io.quorate.agent.decision.source.TestSurveys.relay;
 import static io.quorate.agent.decision.source.TestSurveys.standby;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.decision.operator.TestCluster;
+import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeState;
+import io.quorate.agent.observation.Remarks;
 import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
+import io.quorate.consensus.command.SourceCommand;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -64,6 +70,42 @@ class SourceSurveyTest {
         SourceSurvey survey = new SourceSurvey(TestCluster.healthy().view(), List.of(primary("s1", at(4, 900))));
         assertThat(survey.report()).isEmpty();
         assertThat(survey.problem().orElseThrow().code()).isEqualTo(ProblemCode.SOURCE_IS_PRIMARY);
+    }
+
+    @Test
+    void an_error_never_counts_as_the_absence_of_a_primary() {
+        assertThat(surveys.of(REFUSING).problem().orElseThrow().text()).startsWith("could not determine");
+        ClusterView promoted = TestCluster.healthy().view();
+        assertThat(new SourceSurvey(promoted, List.of(REFUSING)).problem().map(Remark::code))
+                .contains(ProblemCode.SOURCE_ROLE_UNKNOWN);
+        SourceHost own = new SourceHost.Unknown("node-b:5432", "is full", SourceHost.Cause.ERROR, Optional.of(B));
+        assertThat(new SourceSurvey(promoted, List.of(SILENT, own)).problem()).isEmpty();
+    }
+
+    @Test
+    void a_streaming_standby_is_followed_unless_another_node_reaches_the_primary() {
+        SourceHost.Known relay = relay(at(6, 1100));
+        assertThat(surveys.of(relay).report().orElseThrow().server().isLive()).isTrue();
+        surveys.recorded(relay);
+        assertThat(surveys.of(relay, SILENT).problem()).isEmpty();
+        assertThat(surveys.of(standby("s1", at(6, 1100))).problem()).isPresent();
+        surveys.recorded(primary("s2", at(6, 1100)));
+        assertThat(upstream(relay, SILENT)).isEmpty();
+        Remarks lost = Remarks.of(surveys.of(relay, SILENT).problem().stream().toList());
+        surveys.cluster
+                .state()
+                .members()
+                .keySet()
+                .forEach(node ->
+                        surveys.cluster.reports(TestSurveys.node(node, 6, 1100).remarks(lost)));
+        assertThat(upstream(relay, SILENT)).contains("s1:5432");
+    }
+
+    @Test
+    void an_earlier_format_records_a_streaming_standby_like_any_other() {
+        surveys.format = SourceCommand.FORMAT;
+        assertThat(surveys.of(relay(at(6, 1200))).report().orElseThrow().formatVersion())
+                .isEqualTo(SourceCommand.FORMAT);
     }
 
     private Optional<String> upstream(SourceHost... hosts) {

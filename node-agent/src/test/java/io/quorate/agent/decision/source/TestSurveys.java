@@ -21,10 +21,12 @@ import java.util.Set;
 
 /** Builds the surveys of a standby cluster whose own last timeline is 5. By default, its nodes are at 1100 on timeline 6. */
 final class TestSurveys {
-    static final SourceHost SILENT = new SourceHost.Unknown("s2:5432", "does not respond", false);
+    static final SourceHost SILENT = new SourceHost.Unknown("s2:5432", "does not respond", SourceHost.Cause.SILENT);
+    static final SourceHost REFUSING = new SourceHost.Unknown("s2:5432", "rejects the login", SourceHost.Cause.ERROR);
 
     final TestCluster cluster = TestCluster.healthy().withoutHolder(true).notEstablished();
     Optional<WalPosition> demotedAt = Optional.empty();
+    int format = ClusterState.FORMAT_VERSION;
     private Optional<SourceServer> upstream = Optional.empty();
 
     TestSurveys() {
@@ -49,6 +51,7 @@ final class TestSurveys {
     SourceSurvey of(SourceHost... hosts) {
         ClusterState state = cluster.state()
                 .change()
+                .formatVersion(format)
                 .vacancy(Optional.empty())
                 .standby(Optional.of(new StandbyCluster(
                         StandbyCluster.Phase.FOLLOWING, ClusterStates.SOURCE, TestCluster.EPOCH, upstream, demotedAt)))
@@ -67,6 +70,10 @@ final class TestSurveys {
 
     static SourceHost.Known standby(String name, WalPosition end, WalPosition... forks) {
         return host(new SourceServer(name + ":5432", false, end, List.of(forks)), Set.of(), Optional.empty());
+    }
+
+    static SourceHost.Known relay(WalPosition end) {
+        return host(standby("s1", end).server().withRelay(true), Set.of(), Optional.empty());
     }
 
     /** Returns a server without Quorate that streams from node-a. */
