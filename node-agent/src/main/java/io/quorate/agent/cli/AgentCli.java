@@ -33,7 +33,8 @@ public final class AgentCli {
     private static final List<CommandGroup> GROUPS = List.of(
             CommandGroup.of("Running a node", "run", "stop", "reload", "check", "hold-format"),
             CommandGroup.of("Creating and joining a cluster", "init", "join", "secrets", "access"),
-            CommandGroup.of("Migrating to and from Quorate", "import", "adopt-check", "detach-data", "detach-copy"),
+            CommandGroup.of(
+                    "Migrating to and from Quorate", "import", "adopt-check", "rehearse", "detach-data", "detach-copy"),
             CommandGroup.of("Disaster recovery", "restore", "restore-copy", "repair-raft", "recover-quorum"),
             CommandGroup.of("Other commands", "version"));
 
@@ -90,6 +91,7 @@ public final class AgentCli {
                 .addSubcommand(new SecretsCommand())
                 .addSubcommand(new AccessCommand(context))
                 .addSubcommand(new AdoptCheckCommand(context))
+                .addSubcommand(new RehearseCommand(context))
                 .addSubcommand(new DetachDataCommand(context))
                 .addSubcommand(new DetachCopyCommand(context))
                 .addSubcommand(new RestoreCommand(context))

@@ -68,7 +68,10 @@ public interface DataDirectoryOperations {
     Report restoreCopy(IsolatedCopy.Request copy, RestorePoint point, Consumer<String> progress)
             throws InterruptedException;
 
-    /** Stops and deletes what {@link #restoreCopy} has created. */
+    /** Clones this host's node into a directory of its own, and starts an isolated, writable server on the port. */
+    Report rehearse(IsolatedCopy.Request copy, int port, Consumer<String> progress) throws InterruptedException;
+
+    /** Stops and deletes what {@link #restoreCopy} or {@link #rehearse} has created. */
     Report removeCopy(IsolatedCopy.Request copy) throws InterruptedException;
 
     /** Reverses {@link #detach}, so that the cluster uses the detached data directory again. */

@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
             "  quorate-agent restore-copy --remove /srv/copy"
         })
 final class RestoreCopyCommand implements Callable<Integer> {
-    static final String NAME = "restore-copy";
+    static final String NAME = IsolatedCopy.RESTORE_COMMAND;
 
     private final CliContext context;
 

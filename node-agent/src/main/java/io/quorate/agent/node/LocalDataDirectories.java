@@ -122,6 +122,11 @@ public final class LocalDataDirectories implements DataDirectoryOperations {
     }
 
     @Override
+    public Report rehearse(IsolatedCopy.Request copy, int port, Consumer<String> progress) throws InterruptedException {
+        return report(new IsolatedCopy(copy, ServerAccount.ofAgent()).rehearse(port, progress));
+    }
+
+    @Override
     public Report removeCopy(IsolatedCopy.Request copy) throws InterruptedException {
         return report(new IsolatedCopy(copy, ServerAccount.ofAgent()).remove());
     }

@@ -42,6 +42,11 @@ class UnusedDataDirectoryWork implements DataDirectoryOperations {
     }
 
     @Override
+    public Report rehearse(IsolatedCopy.Request copy, int port, Consumer<String> progress) {
+        throw new AssertionError("unexpected call");
+    }
+
+    @Override
     public Report removeCopy(IsolatedCopy.Request copy) {
         throw new AssertionError("unexpected call");
     }

@@ -34,6 +34,12 @@ public record CopyConfiguration(Path data, DurableFiles writer) {
         writer.write(data.resolve(IDENT), "");
     }
 
+    /** Adds raw pg_hba.conf rules and pg_ident.conf mappings for TCP connections, after {@link #isolate}. */
+    public void admit(String rules, String mappings) throws IOException {
+        writer.write(data.resolve(HBA), RawText.bytes(TRUST + rules));
+        writer.write(data.resolve(IDENT), RawText.bytes(mappings));
+    }
+
     /** Restores the files of the backup if this is a copy. A file that the backup did not have is emptied. */
     void revert() throws IOException {
         if (!startsWith(CONFIG, HEADER)) {

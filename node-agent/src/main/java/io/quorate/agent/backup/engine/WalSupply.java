@@ -17,14 +17,20 @@ import java.util.stream.Stream;
  * records how far recovery has progressed. The script is needed because PostgreSQL treats a failing archive as the end
  * of the WAL.
  *
+ * @param plan the repository with the archive; empty if there is only local WAL
  * @param last the segment at which recovery ends, unless it reaches its target earlier
  * @param localWal the {@code pg_wal} directory of the stopped server that wrote this WAL, which holds the segments that are
  *     not yet archived
  * @param hasLiveTablespaces true if tablespaces of live data are on the same host, so that replaying CREATE TABLESPACE
  *     would write into them
  */
-record WalSupply(BackupPlan plan, Optional<String> last, Optional<Path> localWal, boolean hasLiveTablespaces) {
+record WalSupply(
+        Optional<BackupPlan> plan, Optional<String> last, Optional<Path> localWal, boolean hasLiveTablespaces) {
     private static final String SCRIPT = "fetch-wal.sh";
+
+    WalSupply(BackupPlan plan, Optional<String> last, Optional<Path> localWal, boolean hasLiveTablespaces) {
+        this(Optional.of(plan), last, localWal, hasLiveTablespaces);
+    }
 
     /**
      * Returns the text of the script, preceded by the definitions of its variables.
@@ -32,10 +38,12 @@ record WalSupply(BackupPlan plan, Optional<String> last, Optional<Path> localWal
      * @param work the directory in which the script writes its status files
      */
     String script(Path data, Path work, Path binaries) throws IOException {
-        String options = Stream.concat(
-                        plan.locationOptions().stream(), Stream.of("--pg1-path=" + data, "--no-archive-async"))
-                .map(WalSupply::quoted)
-                .collect(Collectors.joining(" "));
+        String fetch = plan.map(repository -> Stream.concat(
+                                repository.locationOptions().stream(),
+                                Stream.of("--pg1-path=" + data, "--no-archive-async"))
+                        .map(WalSupply::quoted)
+                        .collect(Collectors.joining(" ", PgBackRest.PROGRAM + " ", " archive-get \"$@\"")))
+                .orElse("return 1");
         try (InputStream body = Objects.requireNonNull(WalSupply.class.getResourceAsStream(SCRIPT), SCRIPT)) {
             return variable("work", work.toString())
                     + variable("last", last.orElse(""))
@@ -43,7 +51,7 @@ record WalSupply(BackupPlan plan, Optional<String> last, Optional<Path> localWal
                     + variable(
                             "waldump",
                             hasLiveTablespaces ? binaries.resolve("pg_waldump").toString() : "")
-                    + "fetch() { " + PgBackRest.PROGRAM + " " + options + " archive-get \"$@\"; }\n"
+                    + "fetch() { " + fetch + "; }\n"
                     + new String(body.readAllBytes(), StandardCharsets.UTF_8);
         }
     }

@@ -1,6 +1,5 @@
 package io.quorate.agent.backup.restore;
 
-import io.quorate.agent.backup.model.BackupPlan;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.Volume;
 import io.quorate.agent.postgres.ServerConfig;
@@ -24,7 +23,7 @@ record CopyDirectory(Path path) {
     private static final int MAX_PATH_BYTES = 85;
 
     /** Checks that the directory is empty or holds an earlier copy, and is not among the files of a node or a repository. */
-    void requireSuitable(Optional<ServerConfig> node, BackupPlan plan) throws IOException, OperationFailed {
+    void requireSuitable(Optional<ServerConfig> node, Optional<String> repository) throws IOException, OperationFailed {
         if (path.toString().getBytes(StandardCharsets.UTF_8).length > MAX_PATH_BYTES
                 || path.toString().matches("(?s).*[,\"$`\\\\\\n].*")) {
             throw invalid("a path of at most " + MAX_PATH_BYTES + " bytes without , \" $ ` and \\, because it holds a"
@@ -40,7 +39,7 @@ record CopyDirectory(Path path) {
             }
         }
         List<Path> used = new ArrayList<>();
-        plan.repository().map(Path::of).ifPresent(used::add);
+        repository.map(Path::of).ifPresent(used::add);
         if (node.isPresent()) {
             Path data = node.get().data().toAbsolutePath();
             used.addAll(List.of(data, node.get().state(), node.get().reserved().directory()));
@@ -81,7 +80,7 @@ record CopyDirectory(Path path) {
 
     void requireClaimed() throws OperationFailed {
         if (!isClaimed()) {
-            throw invalid("a directory that 'quorate-agent restore-copy' has created");
+            throw invalid("a directory that 'quorate-agent restore-copy' or 'rehearse' has created");
         }
     }
 

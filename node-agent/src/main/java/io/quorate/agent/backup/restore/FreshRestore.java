@@ -34,7 +34,7 @@ import java.util.function.Consumer;
  * cluster can be created.
  */
 public final class FreshRestore {
-    private static final Duration LONGEST_STALL = Duration.ofHours(2);
+    static final Duration LONGEST_STALL = Duration.ofHours(2);
     private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
 
     private final ServerContext context;

@@ -1,5 +1,6 @@
 package io.quorate.agent.backup.restore;
 
+import io.quorate.agent.backup.engine.ClonedData;
 import io.quorate.agent.backup.engine.CopyConfiguration;
 import io.quorate.agent.backup.engine.PgBackRest;
 import io.quorate.agent.backup.engine.RestoredData;
@@ -8,6 +9,8 @@ import io.quorate.agent.backup.model.RecoveryResult;
 import io.quorate.agent.backup.model.RestorePoint;
 import io.quorate.agent.os.DataDirectoryProcesses;
 import io.quorate.agent.os.FileTree;
+import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.ReservedSpace;
 import io.quorate.agent.postgres.ServerAccount;
@@ -16,7 +19,6 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
-import io.quorate.agent.postgres.datadir.PostgresPrograms;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.rejoin.DiskSpaceCheck;
 import io.quorate.consensus.model.NodeId;
@@ -32,10 +34,13 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Restores a backup into a directory of its own, and starts a server there that can reach neither the repository nor
- * the cluster. All its files are in that directory, and none of the backup's configuration applies.
+ * Restores a backup or clones this host's node into a directory of its own, and starts a server there that can reach
+ * neither the repository nor the cluster. All its files are in that directory.
  */
 public final class IsolatedCopy {
+    public static final String RESTORE_COMMAND = "restore-copy";
+    public static final String REHEARSE_COMMAND = "rehearse";
+
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
     private static final int PORT = 5432;
 
@@ -52,6 +57,7 @@ public final class IsolatedCopy {
 
     private final ServerContext context;
     private final CopyDirectory directory;
+    private final Path tablespaces;
     private final Optional<ServerConfig> node;
 
     /**
@@ -66,6 +72,7 @@ public final class IsolatedCopy {
         Path data = root.resolve("data");
         this.node = request.node();
         this.directory = new CopyDirectory(root);
+        this.tablespaces = root.resolve("tablespaces");
         ServerConfig settings = new ServerConfig(
                 "copy",
                 node.map(ServerConfig::node).orElse(new NodeId("localhost")),
@@ -88,26 +95,80 @@ public final class IsolatedCopy {
     /** Restores and starts the copy, and returns messages that say how to use it. An interrupted attempt is repeated. */
     public ActionResult<List<String>> create(RestorePoint point, Consumer<String> phases) throws InterruptedException {
         return FreshRestore.attempt(point, deadline -> {
-            directory.requireSuitable(node, point.plan());
-            if (Files.exists(context.files().data())) {
-                throw new OperationFailed(directory.path() + " already has a copy: remove it with " + removal());
-            }
-            clear();
-            directory.claim(context.writer());
-            try {
-                return restore(point, phases, deadline);
-            } catch (OperationFailed e) {
-                throw new OperationFailed(e.getMessage() + "; remove the remains with " + removal());
-            }
+            requireUnused(point.plan().repository(), RESTORE_COMMAND);
+            return build(RESTORE_COMMAND, limit -> restore(point, phases, limit), deadline);
         });
+    }
+
+    /** Works like {@link #create} for a writable clone of the node, which has the node's parameters and rules and listens on the port. */
+    public ActionResult<List<String>> rehearse(int port, Consumer<String> phases) throws InterruptedException {
+        ServerConfig settings = node.orElseThrow();
+        try {
+            requireUnused(Optional.empty(), REHEARSE_COMMAND);
+            RehearsedNode origin = RehearsedNode.inspect(
+                    ServerContext.of(settings, context.account(), new DataDirectoryProcesses(settings.data())), port);
+            return ActionResult.done(build(
+                    REHEARSE_COMMAND,
+                    deadline -> cloneNode(origin, port, phases, deadline),
+                    Deadline.afterIdleProgram(FreshRestore.LONGEST_STALL)));
+        } catch (OperationFailed e) {
+            return ActionResult.failed(REHEARSE_COMMAND + ": " + e.getMessage());
+        } catch (IOException e) {
+            return ActionResult.failed(REHEARSE_COMMAND + ": " + e);
+        }
+    }
+
+    private void requireUnused(Optional<String> repository, String command) throws IOException, OperationFailed {
+        directory.requireSuitable(node, repository);
+        if (Files.exists(context.files().data())) {
+            throw new OperationFailed(
+                    directory.path() + " already has a copy: remove it with '" + removal(command) + "'");
+        }
+    }
+
+    private List<String> build(String command, FreshRestore.Steps steps, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        clear();
+        directory.claim(context.writer());
+        context.writer().makeDirectory(context.files().logDirectory());
+        context.writer().makeDirectory(context.files().socketDirectory());
+        context.writer().makeDirectory(tablespaces);
+        try {
+            List<String> report = new ArrayList<>(steps.run(deadline));
+            report.add("to stop and delete the copy:");
+            report.add("  " + removal(command));
+            return report;
+        } catch (OperationFailed e) {
+            throw new OperationFailed(e.getMessage() + "; remove the remains with '" + removal(command) + "'");
+        }
+    }
+
+    private List<String> cloneNode(RehearsedNode origin, int port, Consumer<String> phases, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        requireDiskSpace(origin.bytes());
+        Path staging = FreshRestore.staging(context);
+        phases.accept("cloning " + (origin.bytes() >> 20) + " MB from "
+                + context.settings().node());
+        origin.copyTo(context, staging, tablespaces, deadline);
+        ClonedData cloned = new ClonedData(context, staging);
+        List<String> report = new ArrayList<>(cloned.separate(deadline));
+        Map<String, String> settings = origin.isolatedSettings();
+        settings.put("port", String.valueOf(port));
+        settings.put(
+                "unix_socket_directories", context.files().socketDirectory().toString());
+        CopyConfiguration configuration = new CopyConfiguration(staging, context.writer());
+        configuration.isolate(settings);
+        configuration.admit(origin.rules(), RawText.read(origin.node().files().ident()));
+        start(staging, phases, deadline);
+        report.add("the copy accepts writes on port " + port + ", with this node's pg_hba.conf rules");
+        report.add("it runs no subscriptions, background workers or WAL archiving");
+        report.add("to connect as a superuser:");
+        report.add(psql(port, cloned.maintenanceDatabase()));
+        return report;
     }
 
     private List<String> restore(RestorePoint point, Consumer<String> phases, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        context.writer().makeDirectory(context.files().logDirectory());
-        context.writer().makeDirectory(context.files().socketDirectory());
-        Path tablespaces = directory.path().resolve("tablespaces");
-        context.writer().makeDirectory(tablespaces);
         Path staging = FreshRestore.staging(context);
         RestoredData restored = new RestoredData(context, point, staging);
         RecoveryPlan plan = FreshRestore.plan(restored, phases, deadline);
@@ -117,30 +178,33 @@ public final class IsolatedCopy {
         // Any host may have a live tablespace at the location that a CREATE TABLESPACE record names.
         RecoveryResult result = restored.recover(plan, true, deadline);
         configure(staging, restored.separate(deadline));
-        context.writer().rename(staging, context.files().data());
-        phases.accept("starting the copy");
-        PostgresPrograms programs = context.programs();
-        String unused = programs.output(
-                "pg_ctl",
-                List.of(
-                        "start",
-                        "-w",
-                        "-D",
-                        context.files().data().toString(),
-                        "-l",
-                        context.files().log().toString()),
-                deadline);
+        start(staging, phases, deadline);
         List<String> report = new ArrayList<>();
         report.add("restored " + point + " into " + directory.path());
         report.add(result.summary());
         result.warnings().forEach(warning -> report.add("warning: " + warning));
         report.add("the copy is running, and does not archive WAL or run subscriptions; connect as the owner of "
                 + directory.path() + " or as root:");
-        report.add("  psql -h " + quoted(context.files().socketDirectory().toString()) + " -p " + PORT + " -U "
-                + quoted(context.settings().superuser()) + " -d " + quoted(restored.maintenanceDatabase()));
-        report.add("to stop and delete the copy:");
-        report.add("  " + removalCommand());
+        report.add(psql(PORT, restored.maintenanceDatabase()));
         return report;
+    }
+
+    private void start(Path staging, Consumer<String> phases, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        Path data = context.files().data();
+        Path log = context.files().log();
+        context.writer().rename(staging, data);
+        phases.accept("starting the copy");
+        ProgramRun run = context.programs()
+                .run("pg_ctl", List.of("start", "-w", "-D", data.toString(), "-l", log.toString()), deadline);
+        if (!run.isSuccess()) {
+            throw new OperationFailed("pg_ctl " + run.summary() + "; see " + log);
+        }
+    }
+
+    private String psql(int port, String database) {
+        return "  psql -h " + quoted(context.files().socketDirectory().toString()) + " -p " + port + " -U "
+                + quoted(context.settings().superuser()) + " -d " + quoted(database);
     }
 
     private void requireDiskSpace(long bytes) throws IOException, OperationFailed {
@@ -178,7 +242,6 @@ public final class IsolatedCopy {
     }
 
     private void clear() throws IOException, OperationFailed, InterruptedException {
-        Path tablespaces = directory.path().resolve("tablespaces");
         if (!DataDirectoryProbe.isEmpty(tablespaces)
                 && !DataDirectoryProbe.exists(context.files().data())
                 && !DataDirectoryProbe.exists(FreshRestore.staging(context))) {
@@ -219,12 +282,9 @@ public final class IsolatedCopy {
         PgBackRest.removeLeftoverOutput(context);
     }
 
-    private String removal() {
-        return "'" + removalCommand() + "'";
-    }
-
-    private String removalCommand() {
-        return "quorate-agent restore-copy --remove " + quoted(directory.path().toString());
+    private String removal(String command) {
+        return "quorate-agent " + command + " --remove "
+                + quoted(directory.path().toString());
     }
 
     private static String quoted(String word) {

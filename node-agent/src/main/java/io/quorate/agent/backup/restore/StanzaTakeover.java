@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
 /** Applies a {@link StanzaUse} to restored data, before a cluster can be created from it. */
 final class StanzaTakeover {
     /** The cluster-wide parameters of a drill. They override the configuration files that the backup contains. */
-    private static final Map<String, String> ISOLATION = Map.of(
+    static final Map<String, String> ISOLATION = Map.of(
             "archive_mode", "off",
             "archive_command", "",
             "archive_cleanup_command", "",
@@ -146,7 +146,7 @@ final class StanzaTakeover {
         context.writer().write(auto, RawText.bytes(kept));
     }
 
-    private static boolean reachesProduction(String name) {
+    static boolean reachesProduction(String name) {
         return ISOLATION.containsKey(name)
                 || name.equals("archive_library")
                 || name.equals(RestoreCommand.PARAMETER)

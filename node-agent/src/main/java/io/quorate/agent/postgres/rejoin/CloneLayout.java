@@ -161,7 +161,7 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
     }
 
     /** Returns the pg_basebackup or initdb arguments for this layout. */
-    List<String> arguments() {
+    public List<String> arguments() {
         List<String> arguments = new ArrayList<>();
         wal.ifPresent(directory -> arguments.add("--waldir=" + directory));
         tablespaces.forEach((location, directory) ->
