@@ -79,7 +79,7 @@ parts_by_subject() {
     slow_part maintenance InPlaceRestartIT,RollingRestartIT,SettingsIT,MaintenanceIT,PauseIT,ScheduleIT,StopNodeIT
     slow_part "disks and load" FullDiskIT,SlowDiskIT,StateFileMatrixIT,DamagedStateIT,RefusingPrimaryIT,LargeSwitchoverIT,LargeCatalogIT
     slow_part adoption AdoptionIT,AdoptionCheckIT,AdoptedSettingsIT,ReleaseIT,HurriedOwnerIT,StandaloneServerIT
-    needs_root=yes prepare='ensure curl repmgr' slow_part migrations MigrationIT
+    needs_root=yes prepare='ensure curl repmgr' slow_part migrations MigrationIT,MigrationPageIT,RehearsalIT
     slow_part security AccessIT,SupportBundleIT,CertificateAuthorityIT,TlsChangeoverIT,AdmissionIT,EncryptionIT,LocalConnectionsIT
     prepare='ensure gcc haproxy iptables prometheus' slow_part routing BlockedPortIT,DegradedIT,HttpIT,PgBouncerIT,PgBouncerSetupIT,ConnectionStringsIT,HookIT
     needs_root=yes prepare='ensure keepalived' test_part "applications with the drivers of Debian 13" deploy ApplicationsIT

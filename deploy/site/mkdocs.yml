@@ -47,6 +47,7 @@ nav:
       - install/containers.md
       - install/adopt.md
       - install/migrating.md
+      - install/rehearsal.md
       - install/remove.md
   - Connect:
       - connect/connect.md

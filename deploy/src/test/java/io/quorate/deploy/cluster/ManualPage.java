@@ -9,7 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The command lines in the {@code sh} blocks of a page of the manual, by section. Each section can be taken once. */
+/** The command lines in the {@code sh} blocks of a page of the manual, by section. Continued lines are joined. Each section can be taken once. */
 final class ManualPage {
     private final String name;
     private final Map<String, List<String>> sections = new LinkedHashMap<>();
@@ -21,9 +21,10 @@ final class ManualPage {
     /** Reads the blocks of the given language instead. */
     ManualPage(String name, String language) throws IOException {
         this.name = name;
+        String text = Files.readString(LocalCluster.SCRIPTS.resolveSibling("docs/" + name));
         String heading = "";
         String fence = "";
-        for (String indented : Files.readAllLines(LocalCluster.SCRIPTS.resolveSibling("docs/" + name))) {
+        for (String indented : text.replaceAll(" \\\\\n *", " ").lines().toList()) {
             String line = indented.strip();
             if (line.startsWith("```")) {
                 fence = fence.isEmpty() ? line : "";
@@ -33,6 +34,11 @@ final class ManualPage {
                 sections.computeIfAbsent(heading, unused -> new ArrayList<>()).add(line);
             }
         }
+    }
+
+    /** Returns the headings of the sections that were not taken yet, in the order of the page. */
+    List<String> headings() {
+        return List.copyOf(sections.keySet());
     }
 
     /** Returns the commands under a heading, and fails if there are none. */

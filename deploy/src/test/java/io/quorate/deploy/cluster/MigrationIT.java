@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Follows the procedures of {@code migrating.md} with real Patroni and repmgr clusters, while a client writes. */
+/** Tests the migrations that {@link MigrationPageIT} does not cover, with real Patroni and repmgr clusters, while a client writes. */
 @Tag("slow")
 class MigrationIT {
     private static final List<String> OLD = ComparedCluster.NODES;
@@ -41,7 +41,7 @@ class MigrationIT {
     }
 
     @Test
-    void patroni_hands_over_to_new_hosts_and_takes_over_again() throws IOException, SQLException {
+    void patroni_hands_over_after_its_own_switchover_and_takes_over_again() throws IOException, SQLException {
         try (PatroniCluster patroni = startPatroni();
                 InsertLoad load = startLoad(ALL)) {
             String settings = prepare(patroni);
@@ -124,7 +124,7 @@ class MigrationIT {
     }
 
     @Test
-    void repmgr_hands_over_after_a_rehearsal() throws SQLException {
+    void repmgr_hands_over_after_a_discarded_promotion() throws SQLException {
         startRepmgr();
         createRole("n1");
         String settings = settingsCommand();

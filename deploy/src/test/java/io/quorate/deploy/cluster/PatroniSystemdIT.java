@@ -64,7 +64,7 @@ class PatroniSystemdIT {
             sql(hosts, "db1", "SELECT pg_reload_conf()");
             List<String> checks = healthChecks(hosts);
 
-            String settings = prepare(hosts, page.take("Check").get(0));
+            String settings = prepare(hosts, page.take("Check").get(1));
             migrate(hosts, page.take("Migrate in place"), settings);
             hosts.succeed("db2", "curl -f http://db2:8008/primary");
             sql(hosts, "db2", "INSERT INTO orders VALUES (1001)");

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Debian 13 hosts named db1, db2 and db3, with a real systemd and with Quorate installed from the packages of this
@@ -26,6 +27,7 @@ final class SystemdHosts implements AutoCloseable {
 
     private final Path directory;
     private final Runnable removal = this::remove;
+    private List<String> names = NAMES;
 
     private SystemdHosts(Path directory) {
         this.directory = directory;
@@ -42,6 +44,11 @@ final class SystemdHosts implements AutoCloseable {
 
     /** Installs Quorate, PostgreSQL and the given Debian packages on the hosts, and boots them. */
     static SystemdHosts start(String... packages) throws IOException {
+        return start(NAMES, packages);
+    }
+
+    /** Works like the other method for the given hosts, of which db1 must be the first. */
+    static SystemdHosts start(List<String> names, String... packages) throws IOException {
         SystemdHosts hosts = empty();
         hosts.control("create", "db1");
         Path target = LocalCluster.SCRIPTS.resolveSibling("target");
@@ -52,9 +59,9 @@ final class SystemdHosts implements AutoCloseable {
         hosts.control("boot", "db1");
         hosts.succeed("db1", "apt-get install --yes ./*.deb " + String.join(" ", packages));
         hosts.control("shutdown", "db1");
-        hosts.control("create", "db2", "db1");
-        hosts.control("create", "db3", "db1");
-        hosts.control("boot", "db1", "db2", "db3");
+        names.stream().skip(1).forEach(name -> hosts.control("create", name, "db1"));
+        hosts.control(Stream.concat(Stream.of("boot"), names.stream()).toArray(String[]::new));
+        hosts.names = names;
         return hosts;
     }
 
@@ -112,7 +119,7 @@ final class SystemdHosts implements AutoCloseable {
     /** Returns the end of each host's journal, for a failure message. */
     String describe() {
         StringBuilder text = new StringBuilder();
-        for (String host : NAMES) {
+        for (String host : names) {
             text.append("\n--- journal of ").append(host).append(": ");
             text.append(run(host, "journalctl --no-pager --lines=40 --output=cat -u 'quorate*' -u 'postgresql*'")
                     .output());
