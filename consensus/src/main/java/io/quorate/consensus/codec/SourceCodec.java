@@ -57,6 +57,7 @@ public final class SourceCodec {
         var message = io.quorate.proto.v1.SourceServer.newBuilder()
                 .setAddress(server.address())
                 .setPrimary(server.isPrimary())
+                .setUnlistedPrimary(server.hasUnlistedPrimary())
                 .setRelay(server.isRelay())
                 .setPosition(ModelCodec.toProto(server.position()));
         server.forks().forEach(fork -> message.addForks(ModelCodec.toProto(fork)));
@@ -125,7 +126,8 @@ public final class SourceCodec {
                 message.getPrimary(),
                 ModelCodec.fromProto(message.getPosition()),
                 Fields.list(message.getForksList(), ModelCodec::fromProto),
-                message.getRelay());
+                message.getRelay(),
+                message.getUnlistedPrimary());
     }
 
     static SourceCommand fromProto(FollowSource message) throws CodecException {

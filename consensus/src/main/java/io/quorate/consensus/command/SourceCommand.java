@@ -45,7 +45,7 @@ public sealed interface SourceCommand extends ClusterCommand.Standby {
     record Report(Epoch lastEpoch, long systemIdentifier, SourceServer server) implements SourceCommand {
         @Override
         public int formatVersion() {
-            return server.isRelay() ? SourceServer.RELAY_FORMAT : FORMAT;
+            return server.isRelay() || server.hasUnlistedPrimary() ? SourceServer.RELAY_FORMAT : FORMAT;
         }
     }
 

@@ -7,18 +7,25 @@ import java.util.List;
  *
  * @param forks the ends of the latest ancestors of its timeline, oldest first
  * @param isRelay true for a standby that receives WAL from a server that this cluster cannot see
+ * @param hasUnlistedPrimary true if the source's last primary was not among the source hosts, so that their answers cannot
+ *     show that it has stopped
  */
 public record SourceServer(
-        String address, boolean isPrimary, WalPosition position, List<WalPosition> forks, boolean isRelay) {
+        String address,
+        boolean isPrimary,
+        WalPosition position,
+        List<WalPosition> forks,
+        boolean isRelay,
+        boolean hasUnlistedPrimary) {
 
     /** Keeps the periodic entries in the Raft log small. A node on an older timeline asks the source itself. */
     private static final int MAX_FORKS = 32;
 
-    /** The first format version that records {@link #isRelay}. */
+    /** The first format version that records {@link #isRelay} and {@link #hasUnlistedPrimary}. */
     public static final int RELAY_FORMAT = 13;
 
     public SourceServer(String address, boolean isPrimary, WalPosition position, List<WalPosition> forks) {
-        this(address, isPrimary, position, forks, false);
+        this(address, isPrimary, position, forks, false, false);
     }
 
     public SourceServer {
@@ -44,6 +51,10 @@ public record SourceServer(
     }
 
     public SourceServer withRelay(boolean relays) {
-        return new SourceServer(address, isPrimary, position, forks, relays);
+        return new SourceServer(address, isPrimary, position, forks, relays, hasUnlistedPrimary);
+    }
+
+    public SourceServer withUnlistedPrimary(boolean isUnlisted) {
+        return new SourceServer(address, isPrimary, position, forks, isRelay, isUnlisted);
     }
 }

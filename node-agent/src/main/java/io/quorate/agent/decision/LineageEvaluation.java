@@ -79,7 +79,7 @@ final class LineageEvaluation {
         return answer(view).flatMap(UpstreamAnswer::fork);
     }
 
-    /** Returns true if only a standby of the source lacks this node's WAL. It may merely lag, so no data is discarded. */
+    /** Returns true if only a standby of the source lacks this node's WAL. A rewind needs a primary, so the data is kept. */
     private static boolean isInconclusive(NodeView view, Verdict verdict) {
         return verdict == Verdict.DIVERGED && view.state().isFollowingStandby();
     }

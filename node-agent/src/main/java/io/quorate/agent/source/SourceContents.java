@@ -9,6 +9,7 @@ import io.quorate.agent.upgrade.check.UpgradeInstallationCheck;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -94,12 +95,22 @@ final class SourceContents {
             Path directory = Path.of(location);
             Path existing = Files.exists(directory) ? directory : directory.resolveSibling("");
             if (!Files.isDirectory(existing)
-                    || (Files.getAttribute(existing, "unix:uid").equals(0)
-                            && !Files.getPosixFilePermissions(existing).contains(PosixFilePermission.GROUP_WRITE))) {
-                refusals.accept("the server's user cannot write to the tablespace directory " + location
-                        + " on this host: create it with that owner on each node");
+                    || !mayServerWrite(Files.readAttributes(existing, PosixFileAttributes.class))) {
+                refusals.accept(
+                        "the server's user cannot write to the tablespace directory " + location
+                                + " on this host: create it with that owner on each node. If that user is not postgres, run this check as that user");
             }
         }
+    }
+
+    /** Assumes that the server runs as postgres or as the current user, and belongs to any group but root's. */
+    private static boolean mayServerWrite(PosixFileAttributes directory) {
+        String owner = directory.owner().getName();
+        return owner.equals("postgres")
+                || (!owner.equals("root") && owner.equals(System.getProperty("user.name")))
+                || directory.permissions().contains(PosixFilePermission.OTHERS_WRITE)
+                || (directory.permissions().contains(PosixFilePermission.GROUP_WRITE)
+                        && !directory.group().getName().equals("root"));
     }
 
     /** Finds the files and settings that would make the clone, or its first start, fail. */

@@ -60,7 +60,7 @@ final class SourceProbe implements AutoCloseable {
             + " current_setting('server_version_num'), current_setting('" + UpstreamConfig.UPSTREAM_SETTING
             + "', true), current_setting('" + UpstreamConfig.DEMOTION_SETTING + "', true),"
             + " CASE WHEN pg_has_role('pg_read_all_settings', 'USAGE') THEN current_setting('primary_conninfo') END, "
-            + IS_RECEIVING;
+            + IS_RECEIVING + ", current_setting('hot_standby')";
 
     private final Source source;
     private final String password;
@@ -192,7 +192,8 @@ final class SourceProbe implements AutoCloseable {
                 Integer.parseInt(row.get(2).orElseThrow()) / 10_000,
                 row.get(3).isPresent(),
                 Set.of(),
-                demotion.map(parts -> new WalPosition(new Timeline(Long.parseLong(parts[0])), Lsn.parse(parts[1]))));
+                demotion.map(parts -> new WalPosition(new Timeline(Long.parseLong(parts[0])), Lsn.parse(parts[1]))),
+                row.get(7).equals(Optional.of("on")) ? SourceHost.Link.CLEAR : SourceHost.Link.NO_HOT_STANDBY);
         answers.put(
                 host,
                 new Answer(

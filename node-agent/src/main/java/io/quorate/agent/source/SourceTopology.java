@@ -34,7 +34,9 @@ record SourceTopology(List<Answer> answers, Collection<Member> members) {
         // Two clusters cannot both have a majority of the same list.
         boolean leadsHere = 2 * origins.stream().filter(this::isMember).count() > origins.size();
         Link link;
-        if (leadsHere || (host.isManaged() && host.demotedAt().isEmpty())) {
+        if (host.link() != Link.CLEAR) {
+            link = host.link();
+        } else if (leadsHere || (host.isManaged() && host.demotedAt().isEmpty())) {
             link = Link.CLEAR;
         } else if (answer.upstreams().isEmpty()) {
             link = Link.HIDDEN;
@@ -78,7 +80,11 @@ record SourceTopology(List<Answer> answers, Collection<Member> members) {
 
     /** Returns false if the WAL may come from this cluster or from another visible standby, which shows nothing about a primary. */
     private boolean isRelay(Answer answer) {
+        // A disconnected standby with another upstream may be this host's upstream under a second address.
         return answer.isReceiving()
+                && answers.stream()
+                        .allMatch(other ->
+                                other.isReceiving() || other.upstreams().equals(answer.upstreams()))
                 && answers.stream().noneMatch(other -> other.host().server().isPrimary())
                 && answer.upstreams()
                         .filter(hosts -> !hosts.isEmpty())

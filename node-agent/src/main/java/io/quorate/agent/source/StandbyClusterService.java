@@ -119,7 +119,7 @@ public final class StandbyClusterService extends StandbyClusterServiceGrpc.Stand
     /** Returns what a promotion changes for applications. Only a dry run waits for a new comparison with the source. */
     private List<String> warnings(ServerContext server, SourceSurvey survey, boolean isDryRun) {
         List<String> warnings = new ArrayList<>();
-        if (survey.view().state().isFollowingStandby()) {
+        if (survey.hasUnlistedPrimary() || survey.view().state().isFollowingStandby()) {
             warnings.add(SourceContents.UNSEEN_SLOTS);
         }
         try {

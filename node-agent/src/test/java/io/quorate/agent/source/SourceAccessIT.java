@@ -322,6 +322,19 @@ class SourceAccessIT {
             assertThat(probe.ask(List.of(), true).get(0).describe()).doesNotContain("receives WAL");
         }
         assertThat(check("port=" + relay.port())).doesNotContain("is ready");
+
+        shell(
+                "psql -h $PWD -p %d -c \"ALTER SYSTEM SET primary_conninfo = ''\" -c 'SELECT pg_reload_conf()'; pg_ctl restart -D data -l log; psql -c 'CREATE TABLE ahead ()'"
+                        .formatted(relay.port()));
+        node.done(node.server().follow(Upstream.ofSource(source(""), address, new Epoch(2)), LIMIT));
+        servers.await(
+                () -> node.query("SELECT to_regclass('ahead')::text").contains("ahead"),
+                () -> "the node overtakes the standby");
+        assertThat(node.done(node.server()
+                                .queryUpstream(
+                                        Upstream.ofSource(source, source.hosts().get(0), new Epoch(3)), LIMIT))
+                        .reason())
+                .contains("is behind this node");
     }
 
     private ClusterState follow(Source source) {

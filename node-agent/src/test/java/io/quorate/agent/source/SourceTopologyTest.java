@@ -50,6 +50,7 @@ class SourceTopologyTest {
         assertThat(List.of(
                         first(standby(7, false, false, 9)),
                         first(standby(7, false, true, 1)),
+                        first(standby(8, false, true, 17), standby(7, false, false, 9)),
                         first(standby(8, false, true, 7), standby(7, false, false, 9))))
                 .noneMatch(host -> host.server().isLive());
     }

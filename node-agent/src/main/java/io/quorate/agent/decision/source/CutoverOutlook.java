@@ -1,10 +1,12 @@
 package io.quorate.agent.decision.source;
 
+import io.quorate.agent.decision.operator.OperationConflicts;
 import io.quorate.agent.decision.source.SourceHost.Cause;
 import io.quorate.agent.decision.source.SourceHost.Known;
 import io.quorate.agent.decision.sync.StandbySelection;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.common.ByteText;
+import io.quorate.common.OperationKind;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.util.ArrayList;
@@ -45,22 +47,22 @@ record CutoverOutlook(PromotionCheck check) {
         }
         if (!source.isManaged()) {
             check.survey().known().forEach(host -> host.flaw().ifPresent(gaps::add));
-            check.survey()
-                    .unknown()
-                    .forEach(
-                            host -> gaps.add(
-                                    host.address()
-                                            + (host.cause() == Cause.ERROR || host.cause() == Cause.IN_TRANSITION
-                                                    ? " does not show its role, which also requires --ignore-unknown-role"
-                                                    : " does not answer with this cluster's data")
-                                            + ": repair it, or remove it from the source hosts with 'clusterctl standby-cluster demote'"));
         }
+        check.survey()
+                .unknown()
+                .filter(host -> !source.isManaged() || host.cause() == Cause.ERROR)
+                .forEach(host -> gaps.add(host.address()
+                        + (host.cause() == Cause.ERROR || host.cause() == Cause.IN_TRANSITION
+                                ? " does not show its role, which also requires --ignore-unknown-role"
+                                : " does not answer with this cluster's data")
+                        + ": repair it, or remove it from the source hosts with 'clusterctl standby-cluster demote'"));
+
         return gaps;
     }
 
     /** Returns what would prevent or delay the promotion in this cluster. */
     private List<String> obstacles(ClusterView view, Known source) {
-        List<String> obstacles = new ArrayList<>();
+        List<String> obstacles = new ArrayList<>(OperationConflicts.refusals(view, OperationKind.PROMOTE));
         if (view.state().isLeasePaused()) {
             obstacles.add(PromotionCheck.PAUSED);
         }

@@ -71,8 +71,15 @@ public record DemotionCheck(SourceSurvey survey, Source source, boolean acceptsS
                 || end.get().lsn().bytesSince(theirs.lsn()) > StandbySelection.CAUGHT_UP_LAG_BYTES) {
             return RoleChange.of(
                     Verdict.NOT_YET,
-                    "no source host has caught up with this cluster's primary, which is at " + end.get(),
+                    "no source host has caught up with this cluster's primary, which is at " + end.get()
+                            + (survey.live().isPresent()
+                                    ? "; if the source has a primary of its own, name it in --source, because a rewind needs it"
+                                    : ""),
                     findings);
+        }
+        if (source.hosts().size() > 1) {
+            findings.add(
+                    "a standby cluster can take over without a confirmation only if more than half of these hosts are its members");
         }
         return RoleChange.accepted(
                 command,

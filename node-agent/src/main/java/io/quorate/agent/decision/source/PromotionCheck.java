@@ -113,7 +113,7 @@ public record PromotionCheck(
                 .max(rank());
     }
 
-    /** Returns true if the hosts with unknown roles are known not to accept writes. */
+    /** Returns true if the hosts that are restarting, or that only a standby can see, are known not to accept writes. */
     private boolean areUnknownRolesHarmless() {
         return ignoresUnknownRoles || isSourceDemoted();
     }
@@ -121,20 +121,20 @@ public record PromotionCheck(
     private Optional<RoleChange> unknownRole() {
         return survey.possiblePrimaries().stream()
                 .findFirst()
-                .filter(host -> !areUnknownRolesHarmless())
+                .filter(host -> !ignoresUnknownRoles)
                 .map(host -> result(
-                        Verdict.REFUSED,
+                        isSourceDemoted() ? Verdict.NOT_YET : Verdict.REFUSED,
                         "the source host " + host.address() + " may be a primary: correct its error or stop it; "
                                 + OVERRIDE));
     }
 
     private Optional<RoleChange> unseenPrimary() {
         return survey.live()
-                .filter(host -> checkpoint.isEmpty() && !ignoresUnknownRoles)
+                .filter(host -> !areUnknownRolesHarmless())
                 .map(host -> result(
                                 Verdict.REFUSED,
                                 "the source host " + host.server().address()
-                                        + " is still connected to a server that may be a primary: stop that server, or wait for wal_receiver_timeout if it is lost; "
+                                        + " is still connected to a server that may be a primary: stop that server, or repeat this command after wal_receiver_timeout if it is lost; "
                                         + OVERRIDE)
                         .withFindings(new CutoverOutlook(this).findings()));
     }
@@ -291,6 +291,7 @@ public record PromotionCheck(
 
     private boolean haveAllAnswered() {
         return !survey.hosts().isEmpty()
+                && !survey.hasUnlistedPrimary()
                 && survey.known().count() == survey.hosts().size();
     }
 
@@ -316,7 +317,8 @@ public record PromotionCheck(
                 || survey.known()
                         .allMatch(host -> isOwn(host.server().position().timeline()));
         boolean isComplete = checkpoint.isPresent() && missing == 0 && sharesHistory(self) && coversSource;
-        boolean isSafe = isComplete && isSourceDemoted();
+        boolean isSafe =
+                isComplete && isSourceDemoted() && survey.possiblePrimaries().isEmpty();
         boolean isLossless = isSafe || (isComplete && haveAllAnswered());
         List<String> findings = new ArrayList<>(survey.descriptions());
         view().promotableExcept(Optional.empty()).stream()

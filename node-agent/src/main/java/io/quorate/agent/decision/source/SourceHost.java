@@ -42,6 +42,9 @@ public sealed interface SourceHost {
         Optional<String> flaw() {
             return switch (link) {
                 case CLEAR -> Optional.empty();
+                case NO_HOT_STANDBY ->
+                    Optional.of("hot_standby is off on " + server.address()
+                            + ", so it cannot show its role as a standby: set it to on before that restart");
                 case HIDDEN ->
                     Optional.of("could not read primary_conninfo on " + server.address()
                             + ": run GRANT pg_read_all_settings TO quorate_replication on the source");
@@ -66,6 +69,7 @@ public sealed interface SourceHost {
     enum Link {
         CLEAR,
         HIDDEN,
+        NO_HOT_STANDBY,
         SHARED,
         ELSEWHERE
     }

@@ -131,6 +131,16 @@ public record SourceSurvey(ClusterView view, List<SourceHost> hosts) {
                 .filter(report -> state.isFollowing() && !state.sourceServer().equals(Optional.of(report.server())));
     }
 
+    /** Returns true if the source's present or last primary is not among the hosts. */
+    public boolean hasUnlistedPrimary() {
+        return primary().isEmpty()
+                && ((live().isPresent() && unknown().findAny().isEmpty())
+                        || view.state()
+                                .sourceServer()
+                                .filter(SourceServer::hasUnlistedPrimary)
+                                .isPresent());
+    }
+
     private boolean canRecordRelay() {
         return view.state().formatVersion() >= SourceServer.RELAY_FORMAT;
     }
@@ -149,7 +159,9 @@ public record SourceSurvey(ClusterView view, List<SourceHost> hosts) {
         return new SourceCommand.Report(
                 view.state().lastEpoch(),
                 host.systemIdentifier(),
-                host.server().withRelay(host.server().isRelay() && canRecordRelay()));
+                host.server()
+                        .withRelay(host.server().isRelay() && canRecordRelay())
+                        .withUnlistedPrimary(hasUnlistedPrimary() && canRecordRelay()));
     }
 
     /** Returns true if the host has a later timeline than the recorded one, or WAL that a member lacks. */

@@ -16,6 +16,7 @@ import io.quorate.agent.postgres.session.UpstreamRefusal;
 import io.quorate.agent.postgres.wal.Divergence;
 import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.agent.postgres.wal.WalSegments;
+import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
@@ -157,6 +158,12 @@ public final class UpstreamProbe {
         if (conflict.isPresent()) {
             return answer(end, Verdict.DIVERGED, conflict.get());
         }
+        if (isStandbyOfSource()
+                && end.timeline().equals(upstreamEnd.timeline())
+                && end.lsn().isAfter(upstreamEnd.lsn())) {
+            return answer(
+                    end, Verdict.NOT_KNOWN, "the source's standby " + upstream.address() + " is behind this node");
+        }
         Optional<Divergence> divergence =
                 Divergence.between(localHistory(end.timeline()), end, upstreamHistory, upstreamEnd.lsn());
         if (divergence.isPresent()
@@ -199,6 +206,15 @@ public final class UpstreamProbe {
                         .isIncomplete(fork, divergence.end().lsn());
     }
 
+    private boolean isStandbyOfSource() {
+        return upstream.isSource()
+                && context.cluster()
+                        .get()
+                        .flatMap(ClusterState::sourceServer)
+                        .filter(server -> !server.isPrimary())
+                        .isPresent();
+    }
+
     private UpstreamAnswer diverged(WalPosition end, Optional<Divergence> divergence) {
         return new UpstreamAnswer(
                 upstream.epoch(),
@@ -209,7 +225,10 @@ public final class UpstreamProbe {
                         + divergence
                                 .map(Divergence::fork)
                                 .map(fork -> ": they diverged at " + fork.lsn() + " on timeline " + fork.timeline())
-                                .orElse(""),
+                                .orElse("")
+                        + (isStandbyOfSource()
+                                ? "; a rewind needs the source's primary, so run 'clusterctl reinit'"
+                                : ""),
                 divergence.map(found -> found.fork().lsn()));
     }
 

@@ -141,7 +141,7 @@ class PromotionCheckTest {
     @Test
     void a_host_that_answers_with_an_error_needs_its_own_override() {
         assertThat(check(true, REFUSING).verdict()).isEqualTo(Verdict.REFUSED);
-        assertThat(check(false, demoted(END, CHECKPOINT), REFUSING).verdict()).isEqualTo(Verdict.ACCEPTED);
+        assertThat(check(false, demoted(END, CHECKPOINT), REFUSING).verdict()).isEqualTo(Verdict.NOT_YET);
         ignoresUnknownRoles = true;
         assertThat(check(false, REFUSING).verdict()).isEqualTo(Verdict.NEEDS_CONFIRMATION);
         assertThat(command(check(true, REFUSING)).isConfirmed()).isTrue();
@@ -150,7 +150,6 @@ class PromotionCheckTest {
 
     @Test
     void a_standby_that_still_receives_wal_shows_that_the_source_is_not_off() {
-        endsWithCheckpoint = false;
         assertThat(check(true, relay(END)).verdict()).isEqualTo(Verdict.REFUSED);
         ignoresUnknownRoles = true;
         assertThat(check(true, relay(END)).verdict()).isEqualTo(Verdict.ACCEPTED);
@@ -192,6 +191,16 @@ class PromotionCheckTest {
         surveys.cluster.pause(PauseState.Kind.PAUSED).silent(B);
         assertThat(check(false, source, REFUSING).findings().toString())
                 .contains("--source-is-off will be", "--ignore-unknown-role", "is paused", "node-b is not streaming");
+    }
+
+    @Test
+    void a_standby_cannot_show_that_an_unlisted_primary_has_stopped() {
+        surveys.record(relay(END));
+        surveys.record(follower(END));
+        assertThat(check(false, follower(END)))
+                .matches(change -> change.verdict() == Verdict.NEEDS_CONFIRMATION && !change.isLossless());
+        surveys.record(primary("s1", END));
+        assertThat(check(false, follower(END)).verdict()).isEqualTo(Verdict.ACCEPTED);
     }
 
     private RoleChange check(boolean isConfirmed, SourceHost... hosts) {

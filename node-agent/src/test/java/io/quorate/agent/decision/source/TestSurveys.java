@@ -48,6 +48,11 @@ final class TestSurveys {
         upstream = Optional.of(host.server());
     }
 
+    /** Records what an agent would report after this answer. */
+    void record(SourceHost host) {
+        upstream = Optional.of(of(host).report().orElseThrow().server());
+    }
+
     SourceSurvey of(SourceHost... hosts) {
         ClusterState state = cluster.state()
                 .change()
