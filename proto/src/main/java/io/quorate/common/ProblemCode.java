@@ -620,7 +620,8 @@ public enum ProblemCode {
     TAKEOVER_UNCONFIRMED(
             ProblemSeverity.NOTE,
             "a restored cluster keeps all backups, because the old cluster may still need them",
-            Hint.of("if the old cluster is lost, run 'clusterctl backup setup --take-over'")),
+            Hint.of(
+                    "if the old cluster is lost, run 'clusterctl backup setup --take-over'; otherwise give this cluster its own stanza and dump directory, and reset repository.keep_inherited")),
     VERIFICATION_POSTPONED(
             ProblemSeverity.NOTE,
             "a backup verification was not possible",

@@ -136,7 +136,7 @@ class BackupSettingsTest {
     @Test
     void only_a_confirmed_takeover_resumes_expiry() {
         BackupSettings restored =
-                new BackupSettings(BackupSettings.of(BEFORE).with(Map.of(InheritedBackups.PARAMETER, "on"), "shop"));
+                new BackupSettings(BackupSettings.of(BEFORE).with(Map.of(InheritedBackups.PARAMETER, "shop"), "shop"));
 
         assertThat(restored.with(Map.of(BackupSettings.REPOSITORY, "/mnt"), "shop")
                         .parameters())

@@ -232,12 +232,14 @@ public final class BackupSchedule implements AutoCloseable {
         alarms.putAll(dumps.alarms(dumpPlan, now));
         List<Remark> notes = new ArrayList<>(findings.notes());
         notes.addAll(dumps.notes());
+        Map<String, String> parameters =
+                assignment.state().postgresSettings().settings().parameters();
         if (assignment.isPrimary()
-                && (plan.isPresent() || dumpPlan.isPresent())
-                && InheritedBackups.areKept(
-                        assignment.state().postgresSettings().settings().parameters())) {
+                && (plan.filter(used -> InheritedBackups.keepsBackups(parameters, used.stanza()))
+                                .isPresent()
+                        || (dumpPlan.isPresent() && InheritedBackups.keepsDumps(parameters)))) {
             notes.add(ProblemCode.TAKEOVER_UNCONFIRMED.remark(
-                    "no backup or dump expires, because the cluster was restored without --take-over"));
+                    "expiry of backups or dumps is suspended, because the cluster was restored without --take-over"));
         }
         verificationObstacle
                 .filter(why -> verifications.hasFailed() && !repository.isUnavailable())

@@ -312,7 +312,8 @@ public final class ServerBackups {
             if (isExpirySuspended(made.system())) {
                 return Optional.of(done + "; no backup expires until a verification succeeds");
             }
-            if (InheritedBackups.areKept(context.shared().recorded().settings().parameters())) {
+            if (InheritedBackups.keepsBackups(
+                    context.shared().recorded().settings().parameters(), plan.stanza())) {
                 return Optional.of(done + "; no backup expires until you run 'clusterctl backup setup --take-over'");
             }
             tool.expire(after.info(), deadline);

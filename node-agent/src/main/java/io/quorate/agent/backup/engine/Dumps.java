@@ -128,7 +128,7 @@ public final class Dumps {
                 FileTree.remove(partial);
             }
         }
-        if (!InheritedBackups.areKept(context.shared().recorded().settings().parameters())) {
+        if (!InheritedBackups.keepsDumps(context.shared().recorded().settings().parameters())) {
             expire(time, outcome.failures().isEmpty());
         }
         if (!outcome.failures().isEmpty()) {

@@ -67,11 +67,10 @@ final class StanzaTakeover {
         }
         if (use == StanzaUse.UNSPECIFIED && sign.isEmpty()) {
             keepInherited(data, true);
-            warnings.accept(
-                    "warning: the new cluster takes over " + stanza + ", and will archive WAL there. The restored"
-                            + " retention stays suspended until you run 'clusterctl backup setup --take-over'."
-                            + " For a drill, do not start the agent: move "
-                            + context.files().data() + " away, and restore again with --drill");
+            warnings.accept("warning: the new cluster takes over " + stanza + ", and will archive WAL there. No backup"
+                    + " expires until you run 'clusterctl backup setup --take-over'."
+                    + " For a drill, do not start the agent: move "
+                    + context.files().data() + " away, and restore again with --drill");
             return true;
         }
         sign.ifPresent(what -> warnings.accept("warning: the new cluster does not take over " + stanza
@@ -85,17 +84,21 @@ final class StanzaTakeover {
 
     /** Suspends or resumes expiry in the restored settings. An idle cluster that this host cannot reach looks like a lost one. */
     private void keepInherited(Path data, boolean isKept) throws IOException {
-        Path file = new ServerFiles(data, context.files().state()).settingsCopy();
-        // A backup that Quorate did not take has no such file, and brings no backup schedule or retention with it.
-        if (Files.exists(file)) {
-            String others = ConfigText.lines(RawText.read(file)).stream()
+        Path copy = new ServerFiles(data, context.files().state()).settingsCopy();
+        Path auto = data.resolve(ServerFiles.AUTO_CONFIG);
+        // Only data of a Quorate cluster may have the copy. The adoption of other data reads postgresql.auto.conf.
+        Path target = Files.exists(copy) ? copy : auto;
+        for (Path file : List.of(copy, auto)) {
+            String old = Files.exists(file) ? RawText.read(file) : "";
+            String text = ConfigText.lines(old).stream()
                     .filter(line -> !ConfigText.nameIn(line).equals(Optional.of(InheritedBackups.PARAMETER)))
                     .collect(Collectors.joining());
-            context.writer()
-                    .write(
-                            file,
-                            RawText.bytes(others
-                                    + (isKept ? "\n" + ConfigText.setting(InheritedBackups.PARAMETER, "on") : "")));
+            if (isKept && file.equals(target)) {
+                text += "\n" + ConfigText.setting(InheritedBackups.PARAMETER, plan.stanza());
+            }
+            if (!text.equals(old)) {
+                context.writer().write(file, RawText.bytes(text));
+            }
         }
     }
 

@@ -398,6 +398,13 @@ class FreshRestoreIT {
     void no_inherited_backup_expires_until_the_takeover_is_confirmed() throws Exception {
         String inherited = backUp("full");
         Path data = Files.createDirectory(servers.root().resolve("restored"));
+        assertThat(new StanzaTakeover(context(), plan, StanzaUse.UNSPECIFIED, Deadline.in(LIMIT))
+                        .apply(data, line -> {}, line -> {}, Deadline.in(LIMIT)))
+                .isTrue();
+        assertThat(data.resolve("quorate.settings"))
+                .as("in a backup without Quorate")
+                .doesNotExist();
+        assertThat(data.resolve("postgresql.auto.conf")).content().contains("repository.keep_inherited = 'test'");
         Path copy = Files.writeString(
                 data.resolve("quorate.settings"),
                 "backup.stanza = 'test'\nbackup.keep = '1'\nbackup.repository = '%s'\nbackup.config = '%s'\n"
