@@ -103,6 +103,7 @@ class StandbyClusterOperationsIT {
         succeed(east, demote + source.addresses());
         succeed(source, "standby-cluster promote");
         source.await("reports the loss", status -> status.hasProblem("slot_data_lost", "feed"));
+        east.await("has no problem after its demotion", status -> !status.hasProblem("slot_data_lost", ""));
         sql("n1", "SELECT pg_drop_replication_slot('feed')");
         source.await("has no problem", status -> !status.hasProblem("slot_data_lost", ""));
     }

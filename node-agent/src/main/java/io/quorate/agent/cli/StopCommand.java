@@ -111,7 +111,7 @@ final class StopCommand implements Callable<Integer> {
                 out::println);
         if (loss.isPresent() && !acceptsSlotLoss) {
             out.println("the node was not stopped, because " + loss.get()
-                    + "; run 'clusterctl slot protect' for the slot, or add --accept-slot-loss");
+                    + "; try again, run 'clusterctl slot protect' if a slot lacks a copy, or add --accept-slot-loss");
             return AgentExit.PRECONDITION.code();
         }
         loss.ifPresent(reason -> out.println("warning: stopping although " + reason));

@@ -132,6 +132,7 @@ public final class StandbyClusterService extends StandbyClusterServiceGrpc.Stand
             }
             SourceContents.slots(new SeenSlots(server).names()).ifPresent(warnings::add);
             try (ServerSession session = server.sessions().openQuickly(Deadline.in(SourceProbe.TIMEOUT))) {
+                new SeenSlots(server).capacityWarning(session).ifPresent(warnings::add);
                 SourceContents.subscriptions(session).ifPresent(warnings::add);
             }
         } catch (IOException | SQLException e) {

@@ -97,15 +97,21 @@ public final class ConsumerSlots {
     public List<String> reconcile(
             SettingsVersion version, Optional<Upstream> primary, List<Optional<SlotReport>> others, Duration limit)
             throws IOException {
+        boolean isFollowing = context.cluster().isFollowing();
         Optional<ServerSession> opened =
-                context.cluster().isFollowing() || isIdle(version, others) ? Optional.empty() : open(limit);
+                (isFollowing ? seen.names().isEmpty() : isIdle(version, others)) ? Optional.empty() : open(limit);
         if (opened.isEmpty()) {
             context.problems().slots(SlotReport.NONE);
-            return List.of();
+            return isFollowing ? report(List.of(), List.of()) : List.of();
         }
         List<String> problems = new ArrayList<>();
         List<String> losses = new ArrayList<>();
         try (ServerSession session = opened.get()) {
+            if (isFollowing) {
+                context.problems().slots(SlotReport.NONE);
+                seen.blockWhileFollowing(session);
+                return report(problems, losses);
+            }
             SessionObservation observation = SessionObservation.of(session);
             if (!observation.isInRecovery() && context.slotMarks().isTakeoverInProgress()) {
                 return List.of();

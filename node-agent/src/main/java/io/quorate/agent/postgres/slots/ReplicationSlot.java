@@ -87,7 +87,7 @@ record ReplicationSlot(
                 : Optional.empty();
     }
 
-    private static int maximum(ServerSession session) throws SQLException {
+    static int maximum(ServerSession session) throws SQLException {
         return Integer.parseInt(session.text("SELECT current_setting('max_replication_slots')"));
     }
 
@@ -141,12 +141,15 @@ record ReplicationSlot(
 
     static boolean fitsPlaceholder(ServerContext context, ServerSession session) throws SQLException {
         Set<String> present = readAll(session).keySet();
-        long standbys = context.cluster()
+        return maximum(session) > Math.max(present.size(), countForeign(present) + standbys(context));
+    }
+
+    static long standbys(ServerContext context) {
+        return context.cluster()
                 .get()
                 .map(state ->
                         state.members().values().stream().filter(Member::isData).count() - 1)
                 .orElse((long) SettingsRules.OWN_SLOTS);
-        return maximum(session) > Math.max(present.size(), countForeign(present) + standbys);
     }
 
     /** Returns true if the slot's position is not beyond the given end of the WAL. */

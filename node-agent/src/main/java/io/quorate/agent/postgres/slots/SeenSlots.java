@@ -1,6 +1,8 @@
 package io.quorate.agent.postgres.slots;
 
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.config.SessionObservation;
+import io.quorate.agent.postgres.config.SettingsRules;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.SlotMarks;
 import io.quorate.agent.postgres.session.ServerSession;
@@ -11,6 +13,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -68,12 +71,42 @@ public final class SeenSlots {
         }
         for (String name : known) {
             if (isPrimary && !present.containsKey(name) && marks.isValid(name, epoch)) {
-                dropPlaceholder(name, deadline);
                 synchronized (FOLLOWING) {
+                    dropPlaceholder(name, deadline);
                     marks.forget(name);
                 }
             }
         }
+    }
+
+    /**
+     * Blocks the recorded names on a node that follows a source, so that a consumer that is moved early cannot create its
+     * slot there. This waits until the node has dropped the slots from before a demotion.
+     */
+    void blockWhileFollowing(ServerSession session) throws IOException, SQLException {
+        Epoch followed = SessionObservation.of(session).epoch();
+        if (context.cluster()
+                        .standby()
+                        .filter(standby -> followed.number() > standby.since().number())
+                        .isPresent()
+                && FailoverSlots.canDecode(session)) {
+            synchronized (FOLLOWING) {
+                for (String name : names()) {
+                    ReplicationSlot.createPlaceholder(context, session, name);
+                }
+            }
+        }
+    }
+
+    /** Returns a warning if a promotion of this server could not give each recorded name a placeholder. */
+    public Optional<String> capacityWarning(ServerSession session) throws IOException, SQLException {
+        Set<String> all = names();
+        all.addAll(ReplicationSlot.readAll(session).keySet());
+        int count = ReplicationSlot.countForeign(all);
+        return count + ReplicationSlot.standbys(context) > ReplicationSlot.maximum(session)
+                ? Optional.of("max_replication_slots is too low for the source's logical slots: raise it to "
+                        + (count + SettingsRules.OWN_SLOTS) + " and restart the nodes before you move the consumers")
+                : Optional.empty();
     }
 
     private void dropPlaceholder(String name, Deadline deadline) throws IOException, SQLException {

@@ -86,6 +86,12 @@ class SlotPlaceholdersIT {
         followSource(a, b, true, 3);
         assertThat(a.query(SLOTS)).containsExactly("feed physical");
 
+        create(b, "later");
+        followSource(a, b, true, 3);
+        assertThat(reconcile(a)).isEmpty();
+        assertThat(a.query(SLOTS)).containsExactly("feed physical", "later physical");
+
+        drop(b, "later");
         drop(b, "feed");
         followSource(a, b, true, 3);
         assertThat(a.query(SLOTS)).isEmpty();
@@ -105,6 +111,12 @@ class SlotPlaceholdersIT {
         List.of("feed", "listed").forEach(name -> drop(a, name));
         a.query("SELECT pg_create_physical_replication_slot('filler' || i)::text FROM generate_series(1, 4) i");
         assertThat(reconcile(a)).hasSize(2);
+        try (ServerSession session = a.server().context().sessions().open(Deadline.in(LIMIT))) {
+            assertThat(new SeenSlots(a.server().context())
+                            .capacityWarning(session)
+                            .orElseThrow())
+                    .contains("raise it to 11");
+        }
 
         List.of("feed", "listed").forEach(name -> create(a, name));
         reconcile(a);
