@@ -101,6 +101,7 @@ public final class AgentTransport {
     NettyServerBuilder protect(NettyServerBuilder server, Duration unauthenticatedTimeout) {
         return tls.map(own -> server.protocolNegotiator(
                                 new ApiProtocolNegotiator(own.server(), own.gate(), unauthenticatedTimeout))
+                        .addStreamTracerFactory(own.gate().limits())
                         .intercept(own.gate()))
                 .orElse(server);
     }

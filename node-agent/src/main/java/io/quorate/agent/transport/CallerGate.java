@@ -51,6 +51,7 @@ public final class CallerGate implements ServerInterceptor {
     private static final DateTimeFormatter DAY = DateTimeFormatter.ofPattern("yyyy-MM-dd", Locale.ROOT);
     private static final DateTimeFormatter MINUTE = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm", Locale.ROOT);
 
+    private final ClientLimits limits = new ClientLimits();
     private final TrustVerifier trust;
     private final ClientAccess access;
     private final String node;
@@ -110,14 +111,26 @@ public final class CallerGate implements ServerInterceptor {
         // Register first, so that a concurrent revocation either finds the connection or is found by the check.
         connections.put(session, new Connection(close, new AtomicReference<>()));
         boolean isAuthenticated = isAuthenticated(session);
-        if (!isAuthenticated) {
+        if (isAuthenticated) {
+            acceptedCaller(session)
+                    .flatMap(caller -> limits.addConnection(caller, close))
+                    .ifPresent(Runnable::run);
+        } else {
             unregister(session);
         }
         return isAuthenticated;
     }
 
     void unregister(SSLSession session) {
-        connections.remove(session);
+        Connection connection = connections.remove(session);
+        if (connection != null) {
+            limits.removeConnection(connection.close());
+        }
+    }
+
+    /** Returns the tracer factory that the server needs together with this interceptor. */
+    ClientLimits limits() {
+        return limits;
     }
 
     /** Closes the connections whose certificates are revoked or no longer trusted, which ends their open streams. */
@@ -202,7 +215,7 @@ public final class CallerGate implements ServerInterceptor {
             access.noteUse(verdict.revocable().get());
             context = context.withValues(CERTIFICATE, verdict.revocable().get(), PRESENTED, presented.get());
         }
-        return authorize(context, caller, invalid, call, headers, next);
+        return authorize(context, caller, invalid.or(() -> limits.addCall(caller)), call, headers, next);
     }
 
     private Optional<Status> revoked(TrustVerifier.Verdict verdict) {

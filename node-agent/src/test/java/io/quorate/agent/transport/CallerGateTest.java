@@ -3,8 +3,12 @@ package io.quorate.agent.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import io.grpc.BindableService;
 import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -60,8 +64,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLException;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -158,6 +164,61 @@ class CallerGateTest {
         }
 
         assertThat(allowed).containsExactlyInAnyOrder("FollowPrimary", "RenewCertificate");
+    }
+
+    @Test
+    void unfinished_calls_of_a_viewer_are_limited_and_do_not_block_another_viewer() {
+        File access = access(secrets, CLUSTER, Role.VIEWER, "faulty", Duration.ofDays(1));
+        List<ManagedChannel> faulty = List.of(with(access), with(access), with(access));
+        for (int i = 0; i < ClientLimits.MAX_CALLS + 10; i++) {
+            faulty.get(i % faulty.size())
+                    .newCall(ClusterServiceGrpc.getGetStatusMethod(), CallOptions.DEFAULT)
+                    .start(new ClientCall.Listener<>() {}, new Metadata());
+        }
+
+        Awaitility.await()
+                .untilAsserted(() -> assertThatThrownBy(() -> faulty.forEach(CallerGateTest::status))
+                        .hasMessageStartingWith("RESOURCE_EXHAUSTED: faulty already has 200 open calls"));
+        assertThat(status(with(access(secrets, CLUSTER, Role.VIEWER, "other", Duration.ofDays(1))))
+                        .getCluster())
+                .isEqualTo(CLUSTER);
+        faulty.get(0).shutdownNow();
+        Awaitility.await()
+                .ignoreException(StatusRuntimeException.class)
+                .until(() -> status(faulty.get(1)).getCluster().equals(CLUSTER));
+    }
+
+    @Test
+    void only_an_operator_may_send_a_large_request() {
+        GetStatusRequest large = GetStatusRequest.newBuilder()
+                .setUnknownFields(UnknownFieldSet.newBuilder()
+                        .mergeLengthDelimitedField(99, ByteString.copyFrom(new byte[ClientLimits.MAX_REQUEST_BYTES]))
+                        .build())
+                .build();
+        var viewer = ClusterServiceGrpc.newBlockingStub(
+                        with(access(secrets, CLUSTER, Role.VIEWER, "bob", Duration.ofDays(1))))
+                .withDeadlineAfter(30, TimeUnit.SECONDS);
+        var operator = ClusterServiceGrpc.newBlockingStub(
+                        with(access(secrets, CLUSTER, Role.OPERATOR, "alice", Duration.ofDays(1))))
+                .withDeadlineAfter(30, TimeUnit.SECONDS);
+
+        assertThatThrownBy(() -> viewer.getStatus(large)).hasMessageStartingWith("RESOURCE_EXHAUSTED");
+        assertThatThrownBy(() -> viewer.withCompression("gzip").getStatus(large))
+                .isInstanceOf(StatusRuntimeException.class);
+        assertThat(operator.getStatus(large).getCluster()).isEqualTo(CLUSTER);
+    }
+
+    @Test
+    @Tag("lengthy")
+    void too_many_connections_of_a_viewer_close_its_oldest_one() {
+        var context =
+                context(secrets, Optional.of(access(secrets, CLUSTER, Role.VIEWER, "faulty", Duration.ofDays(1))));
+        for (int i = 0; i <= ClientLimits.MAX_CONNECTIONS; i++) {
+            status(open(channel -> channel.sslContext(context)));
+        }
+
+        Awaitility.await().until(() -> channels.get(0).getState(false) != ConnectivityState.READY);
+        assertThat(channels.get(1).getState(false)).isEqualTo(ConnectivityState.READY);
     }
 
     private static BindableService acceptingEveryCall(ServiceDescriptor service) {
