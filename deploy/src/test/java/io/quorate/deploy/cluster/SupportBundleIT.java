@@ -65,8 +65,8 @@ class SupportBundleIT {
             clusterctl reload || true
             """;
     private static final String VIEWED = """
-            for command in status events history check 'explain n1' operations 'backup list' 'settings show' 'settings history' 'settings diff'; do
-                clusterctl --access $HOME/viewer.pem -o json $command
+            for command in status events history check 'explain why-not n1' operations 'backup list' 'settings show' 'settings history' 'settings diff'; do
+                clusterctl --timeout 30s --access $HOME/viewer.pem -o json $command
             done
             for path in patroni cluster history metrics ui/now.json ui/hour.json ui/events.json; do
                 exec 3<>/dev/tcp/127.0.0.1/8008
