@@ -14,6 +14,8 @@ import java.util.function.LongSupplier;
  * and retried in the next step. Not thread-safe.
  */
 final class PoolController {
+    private static final int MAX_TROUBLE_LENGTH = 500;
+
     private static final Duration DRAIN_WAIT = Duration.ofMillis(20);
 
     private final Pool pool;
@@ -221,7 +223,8 @@ final class PoolController {
     private static PoolReport failureReport(long switchover, String why) {
         return PoolReport.newBuilder()
                 .setAnswersSwitchover(switchover)
-                .setTrouble(why)
+                // The agent limits the size of a report.
+                .setTrouble(why.substring(0, Math.min(why.length(), MAX_TROUBLE_LENGTH)))
                 .build();
     }
 

@@ -32,6 +32,7 @@ public final class ApiServer implements AutoCloseable {
     private static final int SOCKET_THREADS = 2;
     private static final int MAX_QUEUED = 1000;
     private static final int MAX_CALLS_PER_CONNECTION = 100;
+    private static final int MAX_UNREAD_BYTES_PER_CALL = 1 << 16;
     private static final int MAX_MESSAGE_BYTES = 1 << 20;
     private static final Duration FASTEST_KEEPALIVE = Duration.ofSeconds(5);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
@@ -84,7 +85,7 @@ public final class ApiServer implements AutoCloseable {
                 .permitKeepAliveTime(FASTEST_KEEPALIVE.toMillis(), TimeUnit.MILLISECONDS)
                 .permitKeepAliveWithoutCalls(true)
                 // A fixed window turns off the pings with which gRPC estimates the bandwidth when it receives data.
-                .flowControlWindow(NettyServerBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
+                .flowControlWindow(MAX_UNREAD_BYTES_PER_CALL)
                 .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
                 .maxInboundMessageSize(MAX_MESSAGE_BYTES);
     }

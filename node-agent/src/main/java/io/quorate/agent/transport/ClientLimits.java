@@ -10,10 +10,14 @@ import io.quorate.agent.pki.Caller;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Limits the memory that a viewer or a pool can occupy in the agent, whose heap also serves the lease. The limits apply
@@ -24,9 +28,11 @@ final class ClientLimits extends ServerStreamTracer.Factory {
     static final int MAX_CALLS = 200;
     static final int MAX_REQUEST_BYTES = 4096;
 
+    private static final Logger LOG = LoggerFactory.getLogger(ClientLimits.class);
     private static final Context.Key<Call> CALL = Context.key("quorate-limited-call");
 
     private final Map<Caller, Deque<Runnable>> connections = new HashMap<>();
+    private final Set<Caller> reported = new HashSet<>();
     private final Map<Caller, Integer> calls = new HashMap<>();
 
     private static boolean isLimited(Caller caller) {
@@ -45,7 +51,17 @@ final class ClientLimits extends ServerStreamTracer.Factory {
         }
         Deque<Runnable> open = connections.computeIfAbsent(caller, first -> new ArrayDeque<>());
         open.add(close);
-        return open.size() > MAX_CONNECTIONS ? Optional.of(open.remove()) : Optional.empty();
+        if (open.size() <= MAX_CONNECTIONS) {
+            return Optional.empty();
+        }
+        if (reported.add(caller)) {
+            LOG.atWarn()
+                    .log(
+                            "{} has more than {} connections, so its oldest ones are closed: issue a certificate with its own name to each host",
+                            caller.name(),
+                            MAX_CONNECTIONS);
+        }
+        return Optional.of(open.remove());
     }
 
     synchronized void removeConnection(Runnable close) {

@@ -2,15 +2,20 @@ package io.quorate.agent.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.GrantLease;
 import io.quorate.consensus.command.ClusterCommand.ReleaseLease;
 import io.quorate.consensus.command.Evidence;
 import io.quorate.consensus.command.Promise;
+import io.quorate.consensus.command.Rejection;
+import io.quorate.consensus.log.ProposalOutcome;
+import io.quorate.consensus.log.Proposals;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -119,6 +124,22 @@ class LeaseOutcomesTest {
         assertThat(cluster.a().server().starts()).isEqualTo(1);
         cluster.logs().delay(Duration.ZERO);
         cluster.passUntil(SOON, "a node serves", this::isServed);
+    }
+
+    @Test
+    void the_release_after_a_shutdown_catches_up_with_renewals_that_a_slow_disk_has_not_applied() {
+        NodeParts parts = cluster.a().parts();
+        long committed = renewals() + 3;
+        Rejection renewed = new Rejection(Rejection.Code.RENEWED_MEANWHILE, "a renewal came first");
+        Proposals leader = (command, deadline) -> ((ClusterCommand.ReleaseLease) command).renewalsSeen() == committed
+                ? CompletableFuture.completedFuture(new ProposalOutcome.Unknown("accepted"))
+                : CompletableFuture.completedFuture(new ProposalOutcome.Rejected(Long.MAX_VALUE, renewed));
+
+        ProposalOutcome outcome = new FinalRelease(
+                        parts, new BlockingProposals(leader, parts.log(), parts.threads()), cluster.epoch())
+                .send(Optional.empty(), Optional.empty(), "a test");
+
+        assertThat(outcome).isEqualTo(new ProposalOutcome.Unknown("accepted"));
     }
 
     @Test

@@ -92,7 +92,7 @@ final class LoopNode {
         WatchedLog log = new WatchedLog(id, logs, world, time, check, server.freeze());
         LeaseClock clock = new LeaseClock(time);
         DeadlineFence fence = DeadlineFence.start(clock, time, this::killAtDeadline);
-        AgentLoop loop = new AgentLoop(new NodeParts(
+        NodeParts parts = new NodeParts(
                 id,
                 false,
                 id + "-" + ++agents,
@@ -111,9 +111,14 @@ final class LoopNode {
                 notes::add,
                 time::nanoTime,
                 LoopThreads.REAL,
-                exits::add));
-        agent = Optional.of(new Agent(loop, clock, fence, log));
+                exits::add);
+        AgentLoop loop = new AgentLoop(parts);
+        agent = Optional.of(new Agent(loop, clock, fence, log, parts));
         loop.start();
+    }
+
+    NodeParts parts() {
+        return agent.orElseThrow().parts();
     }
 
     private boolean killAtDeadline() {
@@ -293,7 +298,7 @@ final class LoopNode {
                 + (exits.isEmpty() ? "" : "; exits: " + exits);
     }
 
-    private record Agent(AgentLoop loop, LeaseClock clock, DeadlineFence fence, WatchedLog log) {
+    private record Agent(AgentLoop loop, LeaseClock clock, DeadlineFence fence, WatchedLog log, NodeParts parts) {
         @Override
         public String toString() {
             return "agent's deadline "
