@@ -90,7 +90,8 @@ class PgBouncerIT {
                 .isZero();
         List<ExternalProgram> loads = List.of(
                 pool.startPgbench("-n", "-T", "7200", "-c", "4", "-R", "40"),
-                pool.startPgbench("-n", "-T", "7200", "-c", "2", "-R", "5", "-C"));
+                // With auth_query, a login waits during the pause, and would block the other client of its thread.
+                pool.startPgbench("-n", "-T", "7200", "-c", "2", "-j", "2", "-R", "5", "-C"));
         List<String> failed = switchOver(cluster, pool, switchovers);
         awaitTransactions(pool);
         long acknowledged = 0;
