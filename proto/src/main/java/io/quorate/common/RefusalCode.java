@@ -16,6 +16,8 @@ public enum RefusalCode {
     MEMBER_SYNCHRONOUS,
     /** Another node has retained the requested data. Only that node knows whether the data still exists. */
     RETAINED_DATA_ELSEWHERE,
+    /** A check before a restart has failed, so the server was not stopped. */
+    RESTART_NOT_BEGUN,
     /** Any other reason, including the codes of later versions. */
     OTHER;
 

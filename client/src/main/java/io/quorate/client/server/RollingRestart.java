@@ -10,6 +10,7 @@ import io.quorate.client.invocation.Timeouts;
 import io.quorate.client.model.AwaitedState;
 import io.quorate.client.model.UnmetConditions;
 import io.quorate.client.output.ProgressLine;
+import io.quorate.common.RefusalCode;
 import io.quorate.common.status.PendingSettings;
 import io.quorate.common.status.RestartChecks;
 import io.quorate.common.status.RollingRestartPlan;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -226,11 +228,12 @@ public final class RollingRestart {
     private Outcome<String> restart(String node) {
         printProgress("restarting", node);
         if (isSwitchedOver(node)) {
-            return switchOver(node).then(last -> switchedOver(node, last));
+            return retrying(node, this::switchOverOnce, code -> true).then(last -> switchedOver(node, last));
         }
-        return invocation
+        Supplier<Outcome<RestartServerReply>> once = () -> invocation
                 .progressWaitOfEach(TIMEOUT)
-                .call(client, node, limit -> client.restart(status, node, request(false), limit))
+                .call(client, node, limit -> client.restart(status, node, request(false), limit));
+        return retrying(node, once, RefusalCode.RESTART_NOT_BEGUN::equals)
                 .map(reply -> noteReply(node, reply))
                 .map(done -> {
                     printProgress(
@@ -244,16 +247,16 @@ public final class RollingRestart {
     }
 
     /**
-     * Performs the switchover, and retries if it is refused; a refusal changes nothing. A switchover can be refused
+     * Performs a restart or switchover, and retries after a refusal that has changed nothing. Either can be refused
      * just after a successful check, because the primary reconnects all standbys when the previously restarted one
      * becomes synchronous.
      */
-    private Outcome<SwitchoverProgress> switchOver(String node) {
+    private <T> Outcome<T> retrying(String node, Supplier<Outcome<T>> once, Predicate<RefusalCode> isRetried) {
         ProgressWait wait = invocation.progressWaitOfEach(TIMEOUT);
-        Outcome<SwitchoverProgress> last = switchOverOnce();
-        while (last instanceof Outcome.Refused<SwitchoverProgress> && wait.pauseBeforeRetry()) {
+        Outcome<T> last = once.get();
+        while (last.refusalCode().filter(isRetried).isPresent() && wait.pauseBeforeRetry()) {
             Outcome<String> possible = awaitPossible(node);
-            last = possible.then(ready -> switchOverOnce());
+            last = possible.then(ready -> once.get());
             if (possible.obstacle().isPresent()) {
                 break;
             }

@@ -4,6 +4,7 @@ import static io.quorate.client.FakeClusterService.failing;
 import static io.quorate.client.FakeClusterService.with;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.quorate.client.Endpoint;
@@ -12,6 +13,7 @@ import io.quorate.client.NodeAnswers;
 import io.quorate.client.Statuses;
 import io.quorate.client.cli.ClusterctlRunner;
 import io.quorate.client.invocation.ExitCode;
+import io.quorate.common.RefusalCode;
 import io.quorate.proto.v1.CheckNodeReply;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberStatus;
@@ -22,6 +24,7 @@ import io.quorate.proto.v1.RestartServerRequest;
 import io.quorate.proto.v1.SwitchoverProgress;
 import io.quorate.proto.v1.SwitchoverRequest;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -88,6 +91,27 @@ class RestartCommandTest {
         return agent.service().commands().stream()
                 .filter(command -> command instanceof RestartServerRequest request && !request.getDryRun())
                 .count();
+    }
+
+    @Test
+    void a_restart_that_is_refused_just_after_its_check_is_repeated() {
+        Metadata code = new Metadata();
+        code.put(
+                Metadata.Key.of(RefusalCode.TRAILER, Metadata.ASCII_STRING_MARSHALLER),
+                RefusalCode.RESTART_NOT_BEGUN.id());
+        AtomicBoolean wasRefused = new AtomicBoolean();
+        n3.service().restart(observer -> {
+            if (restarts(n3) == 1 && !wasRefused.getAndSet(true)) {
+                observer.onError(Status.FAILED_PRECONDITION
+                        .withDescription("writes would block")
+                        .asRuntimeException(code));
+            } else {
+                with(RestartServerReply.getDefaultInstance()).accept(observer);
+            }
+        });
+
+        assertThat(run("restart", "--yes").out()).startsWith("restart done after ");
+        assertThat(restarts(n3)).isEqualTo(2);
     }
 
     @Test

@@ -23,6 +23,7 @@ import io.quorate.agent.rpc.RequestChecks;
 import io.quorate.agent.rpc.UpgradeStream;
 import io.quorate.common.CloneOptions;
 import io.quorate.common.OperationKind;
+import io.quorate.common.RefusalCode;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Timeline;
@@ -205,7 +206,7 @@ final class ServerCalls {
         if (!refusals.isEmpty() && !isDryRun) {
             commands.recordRejection(rule, refusals, requestedBy);
         }
-        Refusals.require(refusals);
+        Refusals.require(rule == OperatorRule.RESTART ? RefusalCode.RESTART_NOT_BEGUN : RefusalCode.OTHER, refusals);
     }
 
     static io.quorate.proto.v1.PendingRestart toProto(PendingRestart setting) {
