@@ -46,7 +46,10 @@ record ReservePolicy(long fullSize, long minFree, long forServerStart) {
             next = Math.min(next, Math.max(AGENT_SHARE, size - (forServerStart - free)));
         }
         // On a small volume the reserve stays smaller, so that it does not cause the warning itself.
-        long keptFree = Math.max(forServerStart, size < 2 * AGENT_SHARE ? minFree : 2 * minFree);
+        boolean isLow = size < 2 * AGENT_SHARE;
+        // The agent's share must return even if the volume has no space for two large WAL segments.
+        long forServer = isLow && !isServerStarting ? FOR_SERVER_START : forServerStart;
+        long keptFree = Math.max(forServer, isLow ? minFree : 2 * minFree);
         return Math.min(fullSize, free - GROWTH >= keptFree ? size + GROWTH : next);
     }
 

@@ -64,6 +64,9 @@ class ReservePolicyTest {
         assertThat(large.nextSize(24 * MB, 264 * MB, false))
                 .as("does not take the space back")
                 .isEqualTo(24 * MB);
+        assertThat(large.nextSize(0, 200 * MB, false))
+                .as("restores the share of the agent")
+                .isEqualTo(4 * MB);
         assertThat(POLICY.withWalSegments(MB)).isEqualTo(POLICY);
     }
 }
