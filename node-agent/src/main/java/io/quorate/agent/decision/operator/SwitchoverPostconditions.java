@@ -50,8 +50,7 @@ public record SwitchoverPostconditions(Set<NodeId> standbys) {
         List<String> missing = new ArrayList<>();
         now.fresh(primary.get())
                 // The earliest agents do not report this, and accept clients as soon as the epoch is established.
-                .filter(status ->
-                        !status.admitsClients().orElse(now.state().established().isPresent()))
+                .filter(status -> !status.admitsClients().orElse(mayAdmitClients(now)))
                 .ifPresent(status ->
                         missing.add(primary.get() + " does not accept connections yet" + whyClosed(now, status)));
         new TreeSet<>(standbys)
@@ -65,12 +64,17 @@ public record SwitchoverPostconditions(Set<NodeId> standbys) {
         return missing;
     }
 
+    private static boolean mayAdmitClients(ClusterView now) {
+        return now.state().established().isPresent()
+                || now.state().activeSettings().isAsync();
+    }
+
     private static String whyClosed(ClusterView now, NodeStatus primary) {
         return primary.remarks()
                 .cause()
                 .map(cause -> ": " + cause.text())
                 .orElse(
-                        now.state().established().isPresent()
+                        mayAdmitClients(now)
                                 ? ""
                                 : ": it waits for standbys to confirm its WAL (see 'clusterctl status')");
     }
