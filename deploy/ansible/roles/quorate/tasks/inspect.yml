@@ -72,7 +72,8 @@
   ansible.builtin.fail:
     msg: >-
       no agent was started, because {{ quorate_node }} did not take part in the cluster's last quorum recovery, and could become a second primary.
-      Remove this host from the inventory, or follow "A lost node returns" in the manual.
+      If it is one of the survivors, apply their order with 'quorate-agent recover-quorum --order'.
+      Otherwise remove this host from the inventory, or follow "A lost node returns" in the manual.
   when:
     - quorate_self.state == 'member'
     - quorate_self.recovery | int < quorate_members | map(attribute='recovery') | map('int') | max
