@@ -2,9 +2,9 @@ package io.quorate.common.status;
 
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberStatus;
-import io.quorate.proto.v1.NodeStatus;
 import io.quorate.proto.v1.Problem;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -27,8 +27,10 @@ public final class InstanceHints {
 
     /** Returns the text with commands for the given node, or for every node if the name is empty and they all have the same instance. */
     public static String forNode(ClusterStatus status, String node, String text) {
-        List<String> instances =
-                reports(status, node).map(NodeStatus::getInstance).distinct().toList();
+        List<String> instances = members(status, node)
+                .map(member -> member.getStatus().getInstance())
+                .distinct()
+                .toList();
         return instances.size() == 1 ? forInstance(instances.get(0), text) : text;
     }
 
@@ -55,17 +57,31 @@ public final class InstanceHints {
 
     /** Appends a reminder for each node on which a command in {@code mentioned} still lacks the instance. */
     private static String withReminders(ClusterStatus status, String node, String advice, String mentioned) {
-        Stream<String> reminders = reports(status, node)
-                .filter(report -> !forInstance(report.getInstance(), mentioned).equals(mentioned))
-                .map(report -> "on " + report.getNode() + ", use --instance " + report.getInstance()
-                        + " and the service quorate-agent@" + report.getInstance());
+        Optional<String> anyInstance = members(status, "")
+                .map(member -> member.getStatus().getInstance())
+                .filter(name -> !name.isEmpty())
+                .findAny();
+        if (anyInstance.isEmpty() || forInstance(anyInstance.get(), mentioned).equals(mentioned)) {
+            return advice;
+        }
+        Stream<String> reminders = members(status, node)
+                .filter(member ->
+                        !member.hasStatus() || !member.getStatus().getInstance().isEmpty())
+                .map(InstanceHints::reminder);
         return Stream.concat(Stream.of(advice).filter(text -> !text.isEmpty()), reminders)
                 .collect(Collectors.joining("; "));
     }
 
-    private static Stream<NodeStatus> reports(ClusterStatus status, String node) {
+    private static String reminder(MemberStatus member) {
+        String instance = member.getStatus().getInstance();
+        return "on " + member.getMember().getName()
+                + (member.hasStatus()
+                        ? ", use --instance " + instance + " and the service quorate-agent@" + instance
+                        : ", check first which instance belongs to this cluster");
+    }
+
+    private static Stream<MemberStatus> members(ClusterStatus status, String node) {
         return status.getMembersList().stream()
-                .map(MemberStatus::getStatus)
-                .filter(report -> node.isEmpty() || report.getNode().equals(node));
+                .filter(member -> node.isEmpty() || member.getMember().getName().equals(node));
     }
 }

@@ -54,8 +54,10 @@ class ProblemListTest {
     void hints_select_the_instance_of_their_node() {
         Hint hint = Hint.of("run 'quorate-agent stop'", Hint.SHOW_AGENT_LOG, "quorate-agent stop");
         ClusterStatus.Builder status = ClusterStatus.newBuilder();
-        status.addMembersBuilder().getStatusBuilder().setNode("n1");
-        status.addMembersBuilder().getStatusBuilder().setNode("n2").setInstance("sales");
+        List.of("n1", "n2", "n3")
+                .forEach(node -> status.addMembersBuilder().getMemberBuilder().setName(node));
+        status.getMembersBuilder(0).getStatusBuilder().setNode("n1");
+        status.getMembersBuilder(1).getStatusBuilder().setInstance("sales");
         for (String node : List.of("n1", "n2", "")) {
             status.addProblems(ProblemList.problem(node, "code", ProblemSeverity.NOTE, "text", hint));
         }
@@ -67,7 +69,7 @@ class ProblemListTest {
                 .containsExactly(
                         "run 'quorate-agent stop'",
                         "run 'quorate-agent stop --instance sales'",
-                        "run 'quorate-agent stop'; on n2, use --instance sales and the service quorate-agent@sales");
+                        "run 'quorate-agent stop'; on n2, use --instance sales and the service quorate-agent@sales; on n3, check first which instance belongs to this cluster");
         assertThat(notes.get(1).getCommandsList())
                 .containsExactly("journalctl -u quorate-agent@sales -n 100", "quorate-agent stop --instance sales");
     }
