@@ -85,7 +85,7 @@ public final class AccessFile {
         return cluster;
     }
 
-    /** Returns the name by which an operator chooses this cluster in a route whose first cluster may have the same name. */
+    /** Returns the name by which an operator chooses this cluster in a pool whose first cluster may have the same name. */
     public String nameBeside(String first) {
         return cluster.equals(first) ? cluster + "-other" : cluster;
     }

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Objects;
+import java.util.Set;
 
 /**
  * The file with database definitions that pgbouncer.ini includes. Every exception has a message for the user that
@@ -54,6 +55,10 @@ public final class DatabasesFile {
         } catch (IOException e) {
             throw withPath(e);
         }
+    }
+
+    Set<String> targets() throws IOException {
+        return DatabasesText.targets(read());
     }
 
     boolean pointsAt(Endpoint primary) throws IOException {

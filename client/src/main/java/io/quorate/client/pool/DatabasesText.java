@@ -4,8 +4,10 @@ import io.quorate.client.Endpoint;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * Rewrites the text of a file that pgbouncer.ini includes (see "Section [databases]" in the PgBouncer manual). Only the
@@ -65,6 +67,15 @@ final class DatabasesText {
                     + " [databases], or an empty file for all databases");
         }
         return String.join("\n", lines);
+    }
+
+    /** Returns the addresses that {@link #pointedAt} has written to the text, each as host and port with a space between them. */
+    static Set<String> targets(String text) {
+        return Pattern.compile("(?m)^[^;#\\n]+ = host=(\\S+) port=(\\d+)")
+                .matcher(text)
+                .results()
+                .map(match -> match.group(1) + " " + match.group(2))
+                .collect(Collectors.toSet());
     }
 
     private static String database(String content, Endpoint primary, int index) throws IOException {

@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Checks and installs the one or two clusters of a pool for the setup, which never changes the cluster that is in use. */
+/** Checks and installs the one or two clusters of a pool for the setup, which never changes a stored choice. */
 final class PoolClusters {
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
     private static final String POOL_ROLE_UNSUPPORTED =
@@ -30,7 +30,7 @@ final class PoolClusters {
     private final Optional<AccessFile> given;
     private final Optional<AccessFile> other;
     private final List<String> names = new ArrayList<>();
-    private final boolean usesOther;
+    private boolean usesOther;
 
     /** Reads the stored choice. Without a given certificate, the second cluster of an earlier run stays. */
     PoolClusters(Invocation invocation, Path databases, Optional<AccessFile> given) throws IOException {
@@ -71,10 +71,11 @@ final class PoolClusters {
      * @param isPool whether the certificate for the first cluster is a pool certificate
      */
     Outcome<PrimaryNews> findPrimary(boolean isPool) throws IOException, InterruptedException {
+        boolean isOpen = given.isPresent() && Files.notExists(files.choice());
         Outcome<PrimaryNews> primary = await(
                 usesOther,
                 isPool || usesOther,
-                news -> news.getPrimary().getFirstHand(),
+                news -> news.getPrimary().getFirstHand() || (isOpen && news.getFollowing()),
                 "no agent reported that it is the primary: see 'clusterctl status'"
                         + (other.isPresent() ? " for cluster " + names.get(usesOther ? 1 : 0) : ""));
         if (!(primary instanceof Outcome.Done<PrimaryNews> found)) {
@@ -91,13 +92,30 @@ final class PoolClusters {
         return await(
                         !usesOther,
                         true,
-                        news -> news.getSystemIdentifier() != 0,
+                        news -> news.getSystemIdentifier() != 0
+                                && (found.value().hasPrimary()
+                                        || news.getPrimary().getFirstHand()),
                         "no agent of cluster " + names.get(usesOther ? 0 : 1)
-                                + " reported its data: see 'clusterctl status' there")
+                                + (found.value().hasPrimary() ? " reported its data" : " reported a primary")
+                                + ": see 'clusterctl status' there")
                 .then(news -> news.getSystemIdentifier() == found.value().getSystemIdentifier()
-                        ? primary
+                        ? (isOpen ? choose(found.value(), news) : primary)
                         : new Outcome.Refused<>("the clusters " + String.join(" and ", names)
                                 + " have different system identifiers: expected a cluster and its standby cluster"));
+    }
+
+    /** Makes the first choice, unless one of the primaries could be a rehearsal or a lost site that has returned. */
+    private Outcome<PrimaryNews> choose(PrimaryNews first, PrimaryNews second) {
+        usesOther = first.getDemotedTimeline() != 0
+                && first.getDemotedTimeline() == second.getPrimary().getProvenDemotionTimeline();
+        if (usesOther || second.getFollowing()) {
+            return new Outcome.Done<>(usesOther ? second : first);
+        }
+        return new Outcome.Refused<>(
+                first.getFollowing()
+                        ? names.get(0) + " is a standby cluster: exchange the files of --access and --other-access"
+                        : "neither " + String.join(" nor ", names)
+                                + " is a standby cluster: demote one of them, or pass only the right one, with --access");
     }
 
     /** Uses the controller's own call, which also shows that the agents accept the certificate for it. */
@@ -139,7 +157,7 @@ final class PoolClusters {
 
     void install(PoolFiles owner) throws IOException {
         if (other.isPresent() && Files.notExists(files.choice())) {
-            files.write(new Choice(names.get(0), 0, names), owner);
+            files.write(new Choice(names.get(usesOther ? 1 : 0), 0, names), owner);
         }
         if (given.isPresent()) {
             owner.write(files.otherCertificate(), given.get().text());

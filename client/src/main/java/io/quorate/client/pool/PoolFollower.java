@@ -27,7 +27,7 @@ public final class PoolFollower {
 
     private final PoolReport self;
     private final PoolController controller;
-    private final PoolProbe probe;
+    private final Path socket;
     private final DatabasesFile file;
     private final Consumer<String> log;
 
@@ -44,7 +44,7 @@ public final class PoolFollower {
                 .setDrainMs(limits.drain().toMillis())
                 .build();
         this.controller = new PoolController(new PgBouncer(socket, file, log), limits.pause(), System::nanoTime, log);
-        this.probe = new PoolProbe(socket);
+        this.socket = socket;
         this.file = file;
         this.log = log;
     }
@@ -68,6 +68,7 @@ public final class PoolFollower {
                 clusters.stream().collect(Collectors.toMap(each -> each.name, each -> each.latest)), file, log);
         PoolReport identity =
                 self.toBuilder().setHasOtherCluster(clusters.size() > 1).build();
+        PoolProbe probe = new PoolProbe(socket, file.targets());
         ExecutorService checks = Executors.newSingleThreadExecutor(task -> {
             Thread thread = new Thread(task, "pool-check");
             thread.setDaemon(true);

@@ -25,6 +25,7 @@ final class PoolProbe {
     private static final int CONNECT_TIMEOUT_MS = 2000;
 
     private final Path socket;
+    private final Set<String> initialTargets;
     /** The databases that last pointed to a primary. Other databases may point elsewhere on purpose. */
     private Set<String> followed = Set.of();
 
@@ -46,7 +47,9 @@ final class PoolProbe {
 
     private record Traffic(Target target, long bytes) {}
 
-    PoolProbe(Path socket) {
+    /** Creates a probe with the {@link DatabasesText#targets} of the file from before the controller changes it. */
+    PoolProbe(Path socket, Set<String> initialTargets) {
+        this.initialTargets = initialTargets;
         this.socket = socket;
     }
 
@@ -71,6 +74,9 @@ final class PoolProbe {
             List<Map<String, String>> databases,
             List<Map<String, String>> pools,
             List<Map<String, String>> statistics) {
+        if (followed.isEmpty()) {
+            followed = names(databases, row -> initialTargets.contains(row.get("host") + " " + row.get("port")));
+        }
         Set<String> following = names(databases, row -> PgBouncer.pointsTo(row, target.address()));
         if (!following.isEmpty()) {
             followed = following;

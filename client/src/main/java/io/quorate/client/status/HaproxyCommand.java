@@ -94,9 +94,7 @@ public final class HaproxyCommand implements Callable<Integer> {
                             client.status(invocation.timeout(TIMEOUT)),
                             status -> generate(
                                     status,
-                                    text -> other.isPresent()
-                                            ? addOther(status.getCluster(), text, other.get())
-                                            : print(text)))
+                                    text -> other.isPresent() ? addOther(status, text, other.get()) : print(text)))
                     .number();
         }
     }
@@ -109,13 +107,11 @@ public final class HaproxyCommand implements Callable<Integer> {
         }
     }
 
-    private ExitCode addOther(String first, String firstText, AccessFile other) {
+    private ExitCode addOther(ClusterStatus first, String firstText, AccessFile other) {
         try (ClusterClient client = new ClusterClient(other.endpoints(), other.credentials())) {
             return invocation.report(
                     client.status(invocation.timeout(TIMEOUT)),
-                    status -> generate(
-                            status,
-                            text -> print(HaproxyText.either(first, firstText, other.nameBeside(first), text))));
+                    status -> generate(status, text -> print(HaproxyText.either(first, firstText, status, text))));
         } catch (IOException e) {
             throw new UsageException("--other-access: " + e.getMessage());
         }

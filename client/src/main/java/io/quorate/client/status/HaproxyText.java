@@ -4,6 +4,7 @@ import io.quorate.client.Endpoint;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberKind;
 import io.quorate.proto.v1.MemberStatus;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -165,7 +166,7 @@ final class HaproxyText {
      * Combines the configurations of two clusters, of which HAProxy loads the one that its environment names. HAProxy cannot
      * store a choice itself, and only a restart ends the sessions of all its processes on the other cluster.
      */
-    static String either(String first, String firstText, String second, String secondText) {
+    static String either(ClusterStatus first, String firstText, ClusterStatus second, String secondText) {
         return """
                 # HAProxy uses only the cluster that QUORATE_CLUSTER names. To choose one, run this command; a reload is not enough:
                 #   echo QUORATE_CLUSTER=%1$s >>/etc/default/haproxy && systemctl restart haproxy
@@ -176,7 +177,17 @@ final class HaproxyText {
                 .else
                 .alert "set QUORATE_CLUSTER to %1$s or %3$s in /etc/default/haproxy, and restart HAProxy"
                 .endif
-                """.formatted(first, firstText, second, secondText);
+                """.formatted(label(first, second), firstText, label(second, first), secondText);
+    }
+
+    /** Distinguishes equal names by an address, so that a choice keeps its meaning wherever the file is generated. */
+    private static String label(ClusterStatus cluster, ClusterStatus other) {
+        return cluster.getCluster()
+                + cluster.getMembersList().stream()
+                        .map(node -> "-" + api(node).toString().replaceAll("[^\\w.]", "-"))
+                        .min(Comparator.naturalOrder())
+                        .filter(address -> cluster.getCluster().equals(other.getCluster()))
+                        .orElse("");
     }
 
     /** Returns the rules that apply while every standby is down or drained. Only {@code use-server} reaches a drained server. */

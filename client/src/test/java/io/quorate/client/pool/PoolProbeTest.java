@@ -27,7 +27,7 @@ class PoolProbeTest {
     @BeforeEach
     void listen(@TempDir Path folder) throws IOException {
         postgres = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-        probe = new PoolProbe(folder.resolve("missing"));
+        probe = new PoolProbe(folder.resolve("missing"), DatabasesText.targets("* = host=lost port=5432\n"));
         target = new Target(new Endpoint("127.0.0.1", postgres.getLocalPort()), 1, true);
         row.put("port", String.valueOf(postgres.getLocalPort()));
     }
@@ -69,5 +69,16 @@ class PoolProbeTest {
     private PoolState with(String column, String value) {
         row.put(column, value);
         return probe.check(target, List.of(row), List.of(row), List.of(row)).state();
+    }
+
+    @Test
+    void a_new_controller_notices_that_the_pool_has_kept_its_former_target() {
+        assertThat(probe.check(
+                                new PoolProbe.Target(new Endpoint("127.0.0.1", postgres.getLocalPort()), 1, true),
+                                List.of(Map.of("name", "app", "host", "lost", "port", "5432")),
+                                List.of(),
+                                List.of())
+                        .state())
+                .isEqualTo(PoolState.NOT_FOLLOWING);
     }
 }

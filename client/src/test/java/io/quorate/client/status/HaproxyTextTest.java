@@ -64,6 +64,16 @@ class HaproxyTextTest {
                 .doesNotContain("resolvers", "libc,none", "use-server n1 if { nbsrv");
     }
 
+    @Test
+    void two_clusters_of_the_same_name_keep_their_labels_in_either_order() {
+        node("w1", "");
+        ClusterStatus west = status.setCluster("demo").build();
+        status.clearMembers();
+        node("e1", "");
+        assertThat(HaproxyText.either(west, "W", status.build(), "E")).contains("demo-w1-7401)\nW", "demo-e1-7401)\nE");
+        assertThat(HaproxyText.either(status.build(), "E", west, "W")).contains("demo-w1-7401)\nW", "demo-e1-7401)\nE");
+    }
+
     private MemberStatus.Builder node(String name, String url) {
         MemberStatus.Builder node = status.addMembersBuilder().setReachable(true);
         node.getMemberBuilder()

@@ -81,6 +81,9 @@ class StandbyClusterRoutesIT {
         }
         assertThat(onApplicationHost(setup).output()).contains("and uses east");
         stop(controller);
+        Files.delete(home.resolve("databases.ini.cluster"));
+        assertThat(onApplicationHost(setup + " --other-access=east.pem").output())
+                .contains("and uses east");
         switchOver(east, west);
         restart(controller);
         awaitRoutes(west);
@@ -114,6 +117,9 @@ class StandbyClusterRoutesIT {
         hosts.startService("n4");
         assertUnused(east);
         awaitRoutes(west);
+        assertThat(onApplicationHost(setup + "/new --other-access=east.pem; test $? = 1")
+                        .output())
+                .contains("neither west nor east");
         west.hosts().forEach(hosts::partition);
         stop(controller);
         east.await("forgets the pool", status -> !status.hasProblem(POOL_PROBLEM, ""));

@@ -21,8 +21,11 @@ public final class RoleChangeEffects {
         List<String> refusals = List.of();
         List<String> findings = new ArrayList<>();
         if (command instanceof SourceCommand.Follow follow && !view.state().isFollowing()) {
-            refusals = OperationConflicts.refusals(
-                    view, OperationKind.DEMOTE, view.holder().stream().toArray(NodeId[]::new));
+            // Nothing may keep a second primary writable. The recorded demotion cancels the conflicting operations.
+            refusals = follow.sourceHasPrimary()
+                    ? List.of()
+                    : OperationConflicts.refusals(
+                            view, OperationKind.DEMOTE, view.holder().stream().toArray(NodeId[]::new));
             pools(view, true)
                     .filter(names -> !follow.sourceHasPrimary())
                     .ifPresent(names -> findings.add(
