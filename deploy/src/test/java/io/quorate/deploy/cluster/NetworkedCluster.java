@@ -267,10 +267,6 @@ final class NetworkedCluster implements AutoCloseable {
 
     /** Runs a command line on a node as its server's user, with the packaged programs. Returns the output. */
     String shell(String name, String line) {
-        return shell(name, line, COMMAND);
-    }
-
-    String shell(String name, String line, Duration timeout) {
         Map<String, String> environment = Map.of(
                 "PG_CLUSTER_CONF_ROOT",
                 "/nonexistent",
@@ -288,7 +284,7 @@ final class NetworkedCluster implements AutoCloseable {
                 "on",
                 "PGHOST",
                 node(name).resolve("state/postgres/socket").toString());
-        return ProgramRun.of(environment, timeout, network.on(name, ServerAccount.command(List.of("sh", "-c", line))))
+        return ProgramRun.of(environment, COMMAND, network.on(name, ServerAccount.command(List.of("sh", "-c", line))))
                 .checkedOutput();
     }
 
