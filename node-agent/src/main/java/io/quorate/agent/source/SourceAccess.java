@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.host.HbaRule;
 import io.quorate.consensus.model.ClusterState;
@@ -137,7 +138,12 @@ final class SourceAccess {
                                 Epoch.NONE),
                         context.secrets().replicationPassword(),
                         Deadline.in(SourceCheck.TIMEOUT))) {
-            sourceParameters = parameters(source, "source IN ('configuration file', 'command line')");
+            // The agent of a Quorate source varies checkpoint_completion_target while it paces a checkpoint.
+            sourceParameters = parameters(
+                    source,
+                    "source IN ('configuration file', 'command line')"
+                            + " AND (name <> 'checkpoint_completion_target' OR current_setting('"
+                            + UpstreamConfig.UPSTREAM_SETTING + "', true) IS NULL)");
             ServerRules rules = ServerRules.read(source, context.settings().superuser())
                     .orElseThrow(() -> new SQLException(host.get().address() + " does not accept clients"));
             sourceRules = Optional.of(rules);
@@ -188,12 +194,13 @@ final class SourceAccess {
                     notes,
                     complete);
         });
-        if (obstacle.isPresent()) {
+        obstacle.ifPresent(reason -> complete.add("could not compare this node with the source: " + reason));
+        // The rules from before a restart of the source, as in its demotion, are still valid.
+        if (obstacle.isPresent() && (isObstacleLasting || sourceRules.isEmpty())) {
             boolean isOpen = sourceRules.isEmpty() && own.rules().containsAll(DEFAULT_RULE.rules());
             (!areCopied && isObstacleLasting ? wider : notes)
                     .add((isOpen ? "this node admits every role from every address, and " : "")
                             + "could not read the source's pg_hba.conf rules: " + obstacle.get());
-            complete.add("could not compare this node with the source: " + obstacle.get());
         }
         // Only names are reported, because a value may contain a secret.
         List<String> different =
