@@ -146,6 +146,9 @@ public final class IsolatedCopy {
     private List<String> cloneNode(RehearsedNode origin, int port, Consumer<String> phases, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         requireDiskSpace(origin.bytes());
+        if (origin.sharesVolumeWith(directory.path())) {
+            phases.accept("warning: the copy shares a volume with this node, so test writes can fill it");
+        }
         Path staging = FreshRestore.staging(context);
         phases.accept("cloning " + (origin.bytes() >> 20) + " MB from "
                 + context.settings().node());

@@ -1,6 +1,7 @@
 package io.quorate.agent.backup.restore;
 
 import io.quorate.agent.os.RawText;
+import io.quorate.agent.os.Volume;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.config.ConfigTree;
 import io.quorate.agent.postgres.config.HbaText;
@@ -26,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The running server on this host, from which a rehearsal takes its data and configuration. It is only read.
@@ -36,9 +38,14 @@ import java.util.TreeMap;
 record RehearsedNode(ServerContext node, Map<String, String> tablespaces, long bytes, String rules) {
     private static final Duration CONNECT = Duration.ofMinutes(10);
 
-    /** The parameters with which the clone would write to the node's files or double its shared memory. */
+    /** The parameters with which the clone would write to the node's files, retain WAL or double its shared memory. */
     private static final Set<String> OMITTED = Set.of(
-            "logging_collector", "log_destination", "external_pid_file", "stats_temp_directory", "shared_buffers");
+            "logging_collector",
+            "log_destination",
+            "external_pid_file",
+            "stats_temp_directory",
+            "wal_keep_size",
+            "shared_buffers");
 
     static RehearsedNode inspect(ServerContext node, int port) throws IOException, OperationFailed {
         requireFreePort(node.settings(), port);
@@ -72,6 +79,19 @@ record RehearsedNode(ServerContext node, Map<String, String> tablespaces, long b
             throw new OperationFailed(
                     "could not listen on port " + port + " (" + e.getMessage() + "): choose another one with --port");
         }
+    }
+
+    /** Returns true if files in the directory take disk space from the node's data or WAL. */
+    boolean sharesVolumeWith(Path directory) throws IOException {
+        for (Path used : Stream.concat(
+                        Stream.of(node.files().data(), node.files().wal()),
+                        tablespaces.values().stream().map(Path::of))
+                .toList()) {
+            if (Volume.device(used) == Volume.device(directory)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Takes a base backup. It runs as a program of the copy, so that the agent does not mistake it for one of its own. */
