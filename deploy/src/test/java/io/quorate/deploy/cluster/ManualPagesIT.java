@@ -127,7 +127,7 @@ class ManualPagesIT {
                 environment,
                 TIMEOUT,
                 ServerAccount.command(List.of("bash", "-ec", "cd /; " + script.replace("/srv", home.toString()))));
-        try (LocalCluster cluster = LocalCluster.create(ClusterShape.ofData(2))) {
+        try (LocalCluster cluster = LocalCluster.create(ClusterShape.TWO_AND_A_WITNESS)) {
             cluster.queryPrimary(new ManualPage(name, "sql").takeRest().get(0));
             cluster.succeed(
                     "/bin/bash",
