@@ -78,21 +78,27 @@ class BlockedPortIT {
             String primary = cluster.awaitHealthy().primary().orElseThrow();
             cluster.ask("pause");
             cluster.network.iptables(primary, "-A INPUT -i eth0 -p tcp --syn -j REJECT --reject-with tcp-reset");
-            NodeProcesses.signal("KILL", cluster.agent(primary));
+            cluster.network.iptables(
+                    primary, "-A INPUT -i eth0 -p tcp ! --dport 5432 -j REJECT --reject-with tcp-reset");
             cluster.await(
                     "the others have a coordinator",
                     Incident.WRITABLE,
                     now -> now.isQuorum() && now.primary().isEmpty());
 
             // The first checks may still see the WAL of background processes.
-            for (int check = 0; check < 3; check++) {
+            for (int check = 0; check < 4; check++) {
                 ProgramRun run = cluster.clusterctl("declare-down", primary, "--dry-run");
-                System.out.println(run.output());
+                System.out.println(run.output() + cluster.sql(primary, "SELECT now(), pg_current_wal_lsn()"));
                 assertThat(run.output()).contains("exit code 1", "still receives");
             }
 
             cluster.network.partition(primary);
-            assertThat(cluster.ask("declare-down", primary, "--dry-run")).contains("can be declared down");
+            cluster.awaitThat(
+                    "the silent primary can be declared down",
+                    Incident.WRITABLE,
+                    () -> cluster.clusterctl("declare-down", primary, "--dry-run")
+                                    .exitCode()
+                            == 0);
         }
     }
 
