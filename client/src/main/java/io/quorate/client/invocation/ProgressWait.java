@@ -138,7 +138,8 @@ public final class ProgressWait {
             ClusterClient client, Function<ClusterStatus, Optional<String>> obstacle, Consumer<String> changes) {
         Supplier<Outcome<ClusterStatus>> poll = () -> {
             if (!(client.status(requestTimeout(STATUS_TIMEOUT)) instanceof Outcome.Done<ClusterStatus> now)) {
-                return new Outcome.Unknown<>("no agent is responding");
+                boolean isCutShort = hasWaited() && sinceProgress.left().isZero();
+                return new Outcome.Unknown<>(isCutShort ? reported : "no agent is responding");
             }
             Optional<String> reason = now.value().getSource() == StatusSource.STATUS_SOURCE_QUORUM
                     ? obstacle.apply(now.value())
