@@ -132,7 +132,8 @@ public enum ProblemCode {
             ProblemSeverity.WRITES_WAIT,
             "a connection pool cannot reach the primary",
             Hint.of(
-                    "on the pool's host, check the network path to the primary and the logs of the services quorate-pgbouncer and pgbouncer; a pool causes no failover, so switch over if its host can reach only a standby; if this cluster has taken over from another site, run 'clusterctl pgbouncer use' there")),
+                    "on the pool's host, check the network path to the primary and the logs of the services quorate-pgbouncer and pgbouncer; a pool causes no failover, so switch over if its host can reach only a standby; if this cluster has taken over from another site, run 'clusterctl pgbouncer use CLUSTER' there",
+                    "clusterctl pgbouncer use CLUSTER")),
     SWITCHOVER_PENDING(
             ProblemSeverity.WRITES_WAIT,
             "a switchover or failover is taking unusually long",
@@ -621,7 +622,8 @@ public enum ProblemCode {
             ProblemSeverity.NOTE,
             "a restored cluster keeps all backups, because the old cluster may still need them",
             Hint.of(
-                    "if the old cluster is lost, run 'clusterctl backup setup --take-over'; otherwise give this cluster its own stanza and dump directory, and reset repository.keep_inherited")),
+                    "if the old cluster is lost, run 'clusterctl backup setup --take-over'; otherwise give this cluster its own stanza and dump directory, and reset repository.keep_inherited",
+                    "clusterctl backup setup --take-over")),
     VERIFICATION_POSTPONED(
             ProblemSeverity.NOTE,
             "a backup verification was not possible",
