@@ -94,7 +94,7 @@ final class ClusterChoice {
                     .hasHandedOverTo(cluster.getValue(), stored.get().epoch())) {
                 change(
                         next,
-                        "its promotion has proved the demotion of "
+                        "its promotion has verified the demotion of "
                                 + stored.get().cluster());
             }
         }

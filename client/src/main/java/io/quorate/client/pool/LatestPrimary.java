@@ -71,7 +71,7 @@ final class LatestPrimary {
     }
 
     /**
-     * Returns true if the other cluster's promotion has proved the demotion that is still in force here. The proof alone is not
+     * Returns true if the other cluster's promotion has verified the demotion that is still in force here. The proof alone is not
      * enough, because a lost site still has it when it returns. Every later promotion here has begun another timeline.
      *
      * @param knownEpoch an epoch that this cluster is known to have reached, which excludes the reports of outdated agents

@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
         sortOptions = false,
         description = {
             "Move this host's pool to one of its two clusters.",
-            "Run this as root or as the PgBouncer user after a promotion that needed a confirmation. The cluster must have a primary. Transactions on the other cluster are ended, and the choice survives restarts."
+            "Run this as root or as the PgBouncer user after a promotion that needed a confirmation. The cluster must have a primary. Transactions on the other cluster are terminated, and the choice survives restarts."
         },
         footer = "  clusterctl pgbouncer use east")
 final class PgBouncerUseCommand implements Callable<Integer> {

@@ -26,7 +26,7 @@ interface Pool {
     /** Makes the pool read its configuration again, unless this method has done so in the last seconds. Returns true if it did. */
     boolean reloadAgain() throws IOException;
 
-    /** Returns true if a transaction runs on another server than the primary, whoever has changed the pool's target. */
+    /** Returns true if a transaction runs on another server than the primary, even if another process has changed the pool's target. */
     boolean hasOldConnections(Endpoint primary) throws IOException;
 
     /** Closes the connections that are still stuck on a previous primary. Must not be called during a pause. */

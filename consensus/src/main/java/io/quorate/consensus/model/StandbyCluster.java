@@ -11,7 +11,7 @@ import java.util.Optional;
  *     During a demotion, the host that can take over
  * @param demotedAt the start of the shutdown checkpoint with which the cluster was demoted to follow these hosts, until one of
  *     them has responded as a primary
- * @param provenDemotion the timeline at whose end the source was demoted, if this cluster's promotion has proved that. It is
+ * @param provenDemotion the timeline at whose end the source was demoted, if this cluster's promotion has verified that. It is
  *     kept until this cluster follows again, for the connection pools that have missed the promotion
  */
 public record StandbyCluster(

@@ -39,7 +39,7 @@ record CutoverOutlook(PromotionCheck check) {
         return findings;
     }
 
-    /** Returns what would keep a demotion from being proved. */
+    /** Returns what would keep a demotion from being verified. */
     private List<String> gapsInProof(Known source) {
         List<String> gaps = new ArrayList<>();
         if (!check.isAfterOwnPromotions(source.server().position())) {
