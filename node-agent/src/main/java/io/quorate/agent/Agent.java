@@ -28,6 +28,7 @@ import io.quorate.agent.events.ReplicatedJournal;
 import io.quorate.agent.fencing.DeadlineFence;
 import io.quorate.agent.fencing.LeaseClock;
 import io.quorate.agent.fencing.LeaseMargin;
+import io.quorate.agent.health.AutomaticSwitchovers;
 import io.quorate.agent.health.HealthMonitor;
 import io.quorate.agent.health.RaftSpace;
 import io.quorate.agent.loop.AgentLoop;
@@ -43,12 +44,16 @@ import io.quorate.agent.node.OldCopyCheck;
 import io.quorate.agent.node.RaftSetup;
 import io.quorate.agent.node.StatusExchange;
 import io.quorate.agent.node.SystemdStatusSink;
+import io.quorate.agent.node.TaskEvents;
 import io.quorate.agent.observation.HealthReport;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.operations.RunningOperations;
 import io.quorate.agent.os.NamedPool;
 import io.quorate.agent.os.ProcUptimeClock;
+import io.quorate.agent.os.Scheduler;
+import io.quorate.agent.os.Task;
+import io.quorate.agent.os.TaskRunner;
 import io.quorate.agent.peer.AgentRestarts;
 import io.quorate.agent.peer.FormatReconciler;
 import io.quorate.agent.peer.GroupWatch;
@@ -142,6 +147,7 @@ public final class Agent implements AutoCloseable {
     private final CompletableFuture<Void> fatalError = new CompletableFuture<>();
 
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
+    private final Scheduler scheduler = opened(new Scheduler());
     private Optional<AgentLoop> running = Optional.empty();
     private Optional<RunningOperations> registry = Optional.empty();
     private Optional<ClientRouting> clientSide = Optional.empty();
@@ -202,12 +208,13 @@ public final class Agent implements AutoCloseable {
         ProposalRouter router = opened(new ProposalRouter(self, log, channels, group));
         StatusBoard board = new StatusBoard(System::nanoTime);
         TransportReconciler transportTask =
-                opened(TransportReconciler.start(transport, config, channels, () -> knowsMembers(log)));
-        ConfigWatch configWatch = opened(ConfigWatch.start(source, log));
+                TransportReconciler.start(scheduler, transport, config, channels, () -> knowsMembers(log));
+        ConfigWatch configWatch = ConfigWatch.start(scheduler, source, log);
         ReplicatedJournal journal = opened(ReplicatedJournal.start(self, log, router, InstantSource.system()));
         ClusterViews views = new ClusterViews(self, log, board, config.statusInterval(), System::nanoTime);
         RunningOperations operations = new RunningOperations(self, views::now, journal);
-        var monitor = new HealthMonitor(self, config.directories().raft(), health, views::now, router, journal);
+        var monitor = new HealthMonitor(self, config.directories().raft(), health, views::now);
+        var switchovers = new AutomaticSwitchovers(self, health, views::now, router, journal);
         ClientPorts ports = new ClientPorts(config);
         StatusExchange exchange = opened(new StatusExchange(
                 source,
@@ -219,7 +226,7 @@ public final class Agent implements AutoCloseable {
                 local,
                 transportTask::problems,
                 configWatch::notes,
-                () -> health().withLatencies(monitor.latencies()),
+                () -> health().withLatencies(monitor.latencies(switchovers.obstacle())),
                 operations));
         LeaseClock clock = new LeaseClock(new ProcUptimeClock());
         opened(DeadlineFence.start(clock, new ProcUptimeClock(), () -> fenceAtDeadline(journal, log)));
@@ -246,14 +253,14 @@ public final class Agent implements AutoCloseable {
                 loop::submit,
                 dataReplacement(log, board, router, operations, loop),
                 restoreWithoutPrimary(log, views, router, operations, loop),
-                local.backups().map(server -> opened(BackupSchedule.start(self, log, board, operations, server))),
+                backupSchedule(log, board, operations),
                 startBackgroundTasks(log, board, channels, journal),
                 joins,
                 System::nanoTime));
         PeerService peers = new PeerService(log, board, channels, answers(bootstrap, log, board), group);
-        StandbyImageService images = opened(StandbyImageService.start(log, board, channels, local.standbyUpgrade()));
-        var schedule = opened(
-                ScheduleService.start(self, log, views, router, journal, checks, channels, cluster::restartScheduled));
+        var images = opened(StandbyImageService.start(scheduler, log, board, channels, local.standbyUpgrade()));
+        var schedule = ScheduleService.start(
+                scheduler, self, log, views, router, journal, checks, channels, cluster::restartScheduled);
         BindableService access = startAccessService(log, router, journal, channels);
         AgentRestarts restarts = new AgentRestarts(channels, loop::extendLeaseForPeer);
         announceRestart = () -> announce(restarts, exchange, log);
@@ -268,15 +275,27 @@ public final class Agent implements AutoCloseable {
                 () -> new NodeSnapshots(identity(), exchange, clock, log, views, clients::isLoadBalanced);
         openClientListeners(clients, snapshots, views);
         opened(space).start(loop, () -> isServerStarting(log, exchange));
-        opened(monitor).start();
+        startMonitors(monitor, switchovers);
         opened(FailoverWarmUp.start(views::now));
         registry = Optional.of(opened(operations));
         begin(loop, exchange);
     }
 
+    private Optional<BackupSchedule> backupSchedule(ClusterLog log, StatusBoard board, RunningOperations operations) {
+        return local.backups()
+                .map(server -> opened(BackupSchedule.start(scheduler, config.node(), log, board, operations, server)));
+    }
+
     private DeclareDownService declareDownService(
             Optional<ServerContext> server, ClusterViews views, OperatorCommands commands, PeerChannels channels) {
         return opened(new DeclareDownService(config.node(), server, views, commands, channels));
+    }
+
+    private void startMonitors(HealthMonitor monitor, AutomaticSwitchovers switchovers) {
+        // The scheduler is registered again, so that its tasks stop before the components that they use.
+        opened(scheduler).start(Task.AUTO_SWITCHOVER, switchovers::requestIfDue);
+        opened(monitor).start(scheduler);
+        local.load().ifPresent(load -> scheduler.start(Task.LOAD, load::check));
     }
 
     private void enableReload(ConfigWatch configWatch, ClientRouting clients, JoinProvisioner joins, AgentLoop loop) {
@@ -386,15 +405,24 @@ public final class Agent implements AutoCloseable {
     private SettingsValidator startBackgroundTasks(
             RatisClusterLog log, StatusBoard board, PeerChannels channels, Journal journal) {
         DetachFile detachFile = new DetachFile(config.directories().state());
-        opened(DetachWatch.start(config.node(), log, detachFile, () -> ended.complete(AgentExit.STOPPED)));
-        opened(KnownAddresses.start(config.directories().state(), log));
+        opened(DetachWatch.start(scheduler, config.node(), log, detachFile, () -> ended.complete(AgentExit.STOPPED)));
+        scheduler.start(TaskRunner.of(
+                Task.ADDRESSES, new KnownAddresses(config.directories().state(), log)::refresh));
         boolean isNewCluster = new NewClusterFile(config.directories().state()).exists();
-        opened(FormatReconciler.start(log, log, board, journal, isNewCluster));
-        slotCheck = opened(SlotReconciler.start(config.node(), log, board, journal, local.settings()))::riskOfStop;
-        opened(ServerReconciler.start(config.node(), log, board, journal, local.upkeep()));
-        opened(ArchiveReconciler.start(config.node(), log, board, journal, local.archive()));
-        return opened(SettingsReconciler.start(config.node(), log, local.settings()))
-                .validator(channels);
+        scheduler.start(Task.FORMAT, new FormatReconciler(log, log, board, journal, isNewCluster)::reconcile);
+        local.settings().ifPresent(server -> {
+            var slots = new SlotReconciler(config.node(), log, board, journal, server);
+            scheduler.start(TaskRunner.of(Task.SLOTS, slots::poll));
+            slotCheck = slots::riskOfStop;
+        });
+        local.upkeep().ifPresent(server -> {
+            new ServerReconciler(config.node(), log, board, journal, server).start(scheduler);
+            new ArchiveReconciler(config.node(), log, board, journal, server.archive()).start(scheduler);
+        });
+        var settings = opened(SettingsReconciler.start(scheduler, config.node(), log, local.settings()));
+        // This subscription comes last, so that the server knows a settings version before a task acts on it.
+        new TaskEvents(config.node(), scheduler).follow(log, board);
+        return settings.validator(channels);
     }
 
     private ApiIdentity identity() {

@@ -3,6 +3,8 @@ package io.quorate.agent.access;
 import io.grpc.stub.StreamObserver;
 import io.quorate.agent.events.Journal;
 import io.quorate.agent.os.NamedPool;
+import io.quorate.agent.os.Task;
+import io.quorate.agent.os.TaskRunner;
 import io.quorate.agent.peer.PeerChannels;
 import io.quorate.agent.pki.Caller;
 import io.quorate.agent.pki.CertificateAuthority;
@@ -49,12 +51,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Serves the calls that concern credentials, and owns the threads that apply the recorded changes on this node. */
 public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(AccessService.class);
 
     private final NodeCredentials credentials;
     private final ClusterLog log;
@@ -64,8 +63,8 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
     private final LocalParticipant local;
     private final RotationCalls rotations;
     private final RotationRunner runner;
-    private final RetriedTask rotationTask;
-    private final RetriedTask recorderTask;
+    private final TaskRunner rotationTask;
+    private final TaskRunner recorderTask;
     private ClusterState applied = ClusterState.EMPTY;
 
     /**
@@ -90,14 +89,9 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
         this.local = own;
         this.rotations = new RotationCalls(log, commands, participants);
         this.runner = new RotationRunner(credentials.files(), log, proposals, journal, participants);
-        this.rotationTask = new RetriedTask(
-                "ca-rotation",
-                runner::run,
-                e -> LOG.atError().setCause(e).log("could not rotate the certificate authority, will retry"));
-        this.recorderTask = new RetriedTask(
-                "access",
-                new CertificateRecorder(credentials, log, proposals, InstantSource.system())::run,
-                e -> LOG.atError().setCause(e).log("could not store the revoked client certificates, will retry"));
+        this.rotationTask = new TaskRunner(Task.CA_ROTATION, runner::run);
+        this.recorderTask = new TaskRunner(
+                Task.CERTIFICATES, new CertificateRecorder(credentials, log, proposals, InstantSource.system())::run);
     }
 
     /**
@@ -106,10 +100,10 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
      * @param raftIncarnation the incarnation with which this node joined the cluster
      */
     public void start(int raftIncarnation) {
-        credentials.clients().onUse(recorderTask::request);
+        credentials.clients().onUse(recorderTask::runSoon);
         log.subscribe(state -> follow(raftIncarnation));
         follow(raftIncarnation);
-        recorderTask.request();
+        recorderTask.runSoon();
     }
 
     private synchronized void follow(int raftIncarnation) {
@@ -117,15 +111,15 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
         AccessState access = state.access();
         if (!access.equals(applied.access())) {
             credentials.enforce(access.revocations());
-            recorderTask.request();
+            recorderTask.runSoon();
         }
         if (!credentials.clients().isComplete() && state.lastRaftIncarnation() >= raftIncarnation) {
             credentials.clients().markComplete();
-            recorderTask.request();
+            recorderTask.runSoon();
         }
         if (!access.rotation().equals(applied.access().rotation())
                 || (access.rotation().isPresent() && state.lastRaftIncarnation() != applied.lastRaftIncarnation())) {
-            rotationTask.request();
+            rotationTask.runSoon();
         }
         applied = state;
     }

@@ -5,7 +5,8 @@ import io.quorate.agent.events.Journal;
 import io.quorate.agent.events.Note;
 import io.quorate.agent.observation.AdoptionObstacle;
 import io.quorate.agent.observation.ClusterView;
-import io.quorate.agent.os.PeriodicTask;
+import io.quorate.agent.os.Task;
+import io.quorate.agent.os.TaskRunner;
 import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.postgres.config.OriginalConfiguration;
 import io.quorate.agent.settings.NodeSettings;
@@ -33,7 +34,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class AdoptionTask implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AdoptionTask.class);
-    private static final Duration INTERVAL = Duration.ofMillis(200);
     private static final Duration LIMIT = Duration.ofSeconds(5);
     private static final Duration STATUS_MAX_AGE = Duration.ofSeconds(5);
 
@@ -43,7 +43,7 @@ public final class AdoptionTask implements AutoCloseable {
     private final StatusBoard board;
     private final Journal journal;
     private final Optional<AdoptedServer> server;
-    private final PeriodicTask task = PeriodicTask.of("adoption", this::lookAtServer, this::logFailure);
+    private final TaskRunner task = TaskRunner.of(Task.ADOPTION, this::lookAtServer);
     private Optional<Note> pendingNote = Optional.empty();
     private List<String> needingAction = List.of();
 
@@ -76,7 +76,7 @@ public final class AdoptionTask implements AutoCloseable {
             Optional<AdoptedServer> server) {
         AdoptionTask adoption = new AdoptionTask(self, log, proposals, board, journal, server);
         if (server.isPresent()) {
-            adoption.task.start(Duration.ZERO, INTERVAL);
+            adoption.task.start();
         }
         return adoption;
     }
@@ -255,10 +255,6 @@ public final class AdoptionTask implements AutoCloseable {
                 .addKeyValue("outcome", outcome)
                 .log("proposed the adopted server's settings as cluster-wide settings");
         return outcome.isApplied();
-    }
-
-    private void logFailure(Exception failure) {
-        LOG.atWarn().addKeyValue("node", self).setCause(failure).log("could not record the adopted server's settings");
     }
 
     @Override

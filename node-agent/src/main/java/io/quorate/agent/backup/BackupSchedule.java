@@ -11,7 +11,9 @@ import io.quorate.agent.observation.BackupReport;
 import io.quorate.agent.observation.RepositoryReport;
 import io.quorate.agent.operations.RunningOperations;
 import io.quorate.agent.os.DaemonThreads;
-import io.quorate.agent.os.PeriodicTask;
+import io.quorate.agent.os.Scheduler;
+import io.quorate.agent.os.Task;
+import io.quorate.agent.os.TaskRunner;
 import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.common.InheritedBackups;
@@ -47,7 +49,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class BackupSchedule implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackupSchedule.class);
-    private static final Duration INTERVAL = Duration.ofSeconds(5);
     private static final Duration QUESTION = Duration.ofMinutes(1);
     private static final Duration STALL_TIMEOUT = Duration.ofHours(2);
     private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(5);
@@ -58,7 +59,7 @@ public final class BackupSchedule implements AutoCloseable {
     private final ClusterLog log;
     private final StatusBoard board;
     private final ServerBackups server;
-    private final PeriodicTask task = PeriodicTask.of("backup-schedule", this::check, this::logFailure);
+    private final TaskRunner task = new TaskRunner(Task.BACKUPS, this::check);
     private final ExecutorService asker = Executors.newSingleThreadExecutor(DaemonThreads.named("backup-questions"));
     private final BackgroundJob backups;
     private final BackgroundJob verifications;
@@ -109,18 +110,17 @@ public final class BackupSchedule implements AutoCloseable {
     }
 
     public static BackupSchedule start(
-            NodeId self, ClusterLog log, StatusBoard board, RunningOperations operations, ServerBackups server) {
+            Scheduler scheduler,
+            NodeId self,
+            ClusterLog log,
+            StatusBoard board,
+            RunningOperations operations,
+            ServerBackups server) {
         BackupSchedule schedule = new BackupSchedule(self, log, board, operations, server);
         schedule.cleanUp();
         schedule.announce(schedule.plan(BackupPlan::of).isPresent());
-        schedule.task.start(INTERVAL, INTERVAL);
+        scheduler.start(schedule.task);
         return schedule;
-    }
-
-    private void logFailure(Exception failure) {
-        // A restore or an upgrade can move the data directory during a check.
-        String lastFailure = failure.toString();
-        LOG.atInfo().addKeyValue("node", self).log("could not check the backup schedule: {}", lastFailure);
     }
 
     private BackupAssignment assignment() {
@@ -177,8 +177,8 @@ public final class BackupSchedule implements AutoCloseable {
                 List.of());
     }
 
-    /** Starts the jobs that are due and publishes the backup status. Only one thread may call this method. */
-    private void check() throws IOException {
+    /** Starts the jobs that are due and publishes the backup status. Returns true if there is nothing to watch. */
+    private boolean check() throws IOException {
         BackupAssignment assignment = assignment();
         Optional<BackupPlan> plan = plan(BackupPlan::of);
         Optional<DumpPlan> dumpPlan = plan(DumpPlan::of);
@@ -245,6 +245,7 @@ public final class BackupSchedule implements AutoCloseable {
                 .filter(why -> verifications.hasFailed() && !repository.isUnavailable())
                 .ifPresent(why -> notes.add(ProblemCode.VERIFICATION_POSTPONED.remark(why)));
         publishReport(assignment, plan.isPresent(), own, alarms, notes, now);
+        return plan.isEmpty() && dumpPlan.isEmpty() && alarms.isEmpty();
     }
 
     private synchronized void updateCacheKey(BackupAssignment assignment) throws IOException {

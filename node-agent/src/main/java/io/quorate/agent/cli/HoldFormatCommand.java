@@ -1,11 +1,11 @@
 package io.quorate.agent.cli;
 
 import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.os.Task;
 import io.quorate.agent.peer.FormatHold;
 import io.quorate.agent.recovery.RecoveryFiles;
 import io.quorate.agent.recovery.RecoveryOrder;
 import io.quorate.agent.service.AgentLock;
-import io.quorate.agent.settings.ConfigWatch;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.ratis.RaftDirectory;
 import java.io.IOException;
@@ -36,7 +36,7 @@ final class HoldFormatCommand extends OwnerCommand {
         new FormatHold(agent.directories().state()).set(!isEnding);
         if (!isEnding && AgentLock.isHeld(agent.directories().state())) {
             // The agent reports the hold after its next check, which must precede the last old agent's restart.
-            Thread.sleep(ConfigWatch.INTERVAL.multipliedBy(2).toMillis());
+            Thread.sleep(Task.AGENT_CONFIG.shortPeriod.multipliedBy(2).toMillis());
         }
         return isEnding
                 ? List.of(agent.node() + " no longer holds back newer storage formats")

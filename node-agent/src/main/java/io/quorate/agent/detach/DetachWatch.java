@@ -1,6 +1,7 @@
 package io.quorate.agent.detach;
 
-import io.quorate.agent.os.PeriodicTask;
+import io.quorate.agent.os.Scheduler;
+import io.quorate.agent.os.Task;
 import io.quorate.consensus.log.AppliedState;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.model.ClusterRelease;
@@ -22,7 +23,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class DetachWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DetachWatch.class);
-    private static final Duration INTERVAL = Duration.ofMillis(500);
     /**
      * How long the lease holder's agent keeps running. In this time, a Raft follower is notified of the commit several
      * times. The time is short because the operator is waiting.
@@ -36,7 +36,6 @@ public final class DetachWatch implements AutoCloseable {
     private final DetachFile file;
     private final Runnable exitAgent;
     private final LongSupplier nanoTime;
-    private final PeriodicTask task = PeriodicTask.of("release", this::poll, DetachWatch::logFailure);
     private Optional<Long> since = Optional.empty();
 
     DetachWatch(NodeId self, Supplier<AppliedState> log, DetachFile file, Runnable exitAgent, LongSupplier nanoTime) {
@@ -52,27 +51,25 @@ public final class DetachWatch implements AutoCloseable {
      *
      * @param exitAgent makes the agent exit and leaves PostgreSQL untouched; may be called repeatedly
      */
-    public static DetachWatch start(NodeId self, ClusterLog log, DetachFile file, Runnable exitAgent) {
+    public static DetachWatch start(
+            Scheduler scheduler, NodeId self, ClusterLog log, DetachFile file, Runnable exitAgent) {
         DetachWatch watch = new DetachWatch(self, log::applied, file, exitAgent, System::nanoTime);
-        watch.task.start(INTERVAL, INTERVAL);
+        scheduler.start(Task.DETACH, watch::poll);
         return watch;
     }
 
-    private static void logFailure(Exception e) {
-        LOG.atError().setCause(e).log("could not write the state that a detach needs; will retry");
-    }
-
-    synchronized void poll() throws IOException {
+    synchronized boolean poll() throws IOException {
         recordDetach();
         if (since.isEmpty()) {
             file.adoptionSettings().saveFrom(log.get().state().settingsVersions());
-            return;
+            return true;
         }
         boolean isHere = log.get().state().release().orElseThrow().holder().equals(self);
         Duration elapsed = Duration.ofNanos(nanoTime.getAsLong() - since.get());
         if (elapsed.compareTo(isHere ? HOLDER_EXIT_DELAY : OTHER_EXIT_DELAY) >= 0) {
             exitAgent.run();
         }
+        return false;
     }
 
     /** Records the detach in the state directory, once, as soon as the Raft log shows it. */
@@ -91,10 +88,9 @@ public final class DetachWatch implements AutoCloseable {
         }
     }
 
-    /** Stops the watch. Also records the detach, in case the agent is stopped immediately after it. */
+    /** Records the detach, in case the agent is stopped immediately after it. */
     @Override
     public void close() throws IOException {
-        task.close();
         recordDetach();
     }
 }

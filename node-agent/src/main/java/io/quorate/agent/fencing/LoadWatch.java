@@ -15,18 +15,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks once a second, on the thread {@code load-watch}, how the agent and the guards are protected from the running server and how long
+ * Checks, on the thread {@code load-watch}, how the agent and the guards are protected from the running server and how long
  * fencing that server would take. {@link #report} never waits.
  */
-public final class LoadWatch implements AutoCloseable {
+public final class LoadWatch {
     private static final Logger LOG = LoggerFactory.getLogger(LoadWatch.class);
-    private static final Duration INTERVAL = Duration.ofSeconds(1);
 
     private final LoadProtection protection;
     private final LastServer server;
     private final Guard guard;
     private final ConnectionLimit connectionLimit;
-    private final Thread thread = new Thread(this::watch, "load-watch");
     private final ServerStopTime stopTime = new ServerStopTime();
     private volatile Optional<LoadReport> report = Optional.empty();
 
@@ -53,13 +51,6 @@ public final class LoadWatch implements AutoCloseable {
         this.protection = protection;
         this.server = server;
         this.guard = guard;
-        thread.setDaemon(true);
-    }
-
-    /** Checks once before it returns, so that the first renewal of a restarted agent already allows for a large server. */
-    public void start() throws InterruptedException {
-        check();
-        thread.start();
     }
 
     /** Returns the latest result, or nothing if no server has run since the agent started. */
@@ -67,33 +58,18 @@ public final class LoadWatch implements AutoCloseable {
         return report;
     }
 
-    @Override
-    public void close() {
-        thread.interrupt();
-    }
-
-    private void watch() {
-        try {
-            while (true) {
-                Thread.sleep(INTERVAL.toMillis());
-                check();
-            }
-        } catch (InterruptedException closed) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
     /**
      * Updates the load report. The previous result stays in effect if this check fails, and while sessions may outlive
-     * their postmaster.
+     * their postmaster. Returns true if a server is running and no attempt to protect the agent from it is due.
      */
-    private void check() throws InterruptedException {
+    public boolean check() throws InterruptedException {
         try {
             guard.replaceOutdated();
             guard.allowSleep();
             Optional<Long> postmaster = server.runningPostmaster();
             if (postmaster.isPresent()) {
                 check(postmaster.get());
+                return adoptedPostmaster != 0;
             }
         } catch (IOException exited) {
             LOG.atDebug().setCause(exited).log("a process exited while its scheduling priority was read");
@@ -101,6 +77,7 @@ public final class LoadWatch implements AutoCloseable {
             warn("could not check the protection from PostgreSQL's load: " + failed);
             report = report.map(last -> new LoadReport(Optional.empty(), last.processes(), last.stopTime()));
         }
+        return false;
     }
 
     /** A server that cannot be adopted is still assessed, and is then reported as unprotected. */

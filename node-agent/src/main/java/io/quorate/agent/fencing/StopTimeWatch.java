@@ -2,6 +2,8 @@ package io.quorate.agent.fencing;
 
 import io.quorate.agent.os.BootClock;
 import io.quorate.agent.os.BootId;
+import io.quorate.agent.os.Task;
+import io.quorate.agent.os.TaskRunner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,14 +21,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class StopTimeWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StopTimeWatch.class);
-    private static final Duration PAUSE = Duration.ofMinutes(10);
-    private static final Duration RETRY_PAUSE = Duration.ofSeconds(10);
 
     private final Measurement measurement;
-    private final Thread thread;
+    private final TaskRunner task = new TaskRunner(Task.GUARD_TRIAL, () -> isGood(measure()));
     private final CountDownLatch first = new CountDownLatch(1);
     private volatile GuardStopTime current;
-    private volatile Duration firstDelay = Duration.ZERO;
 
     /** Performs one measurement, and throws an exception if it produces no result. */
     interface Measurement {
@@ -57,14 +56,12 @@ public final class StopTimeWatch implements AutoCloseable {
     StopTimeWatch(Measurement measurement, Duration floor) {
         this.measurement = measurement;
         this.current = GuardStopTime.unmeasured(floor);
-        this.thread = new Thread(this::watch, "guard-trial");
-        thread.setDaemon(true);
     }
 
     /** Starts the thread, which makes the first measurement after the given delay. Call this only once. */
     public void start(Duration delay) {
-        firstDelay = delay;
-        thread.start();
+        task.start();
+        task.runAfter(delay);
     }
 
     /** Returns the latest result. */
@@ -80,18 +77,7 @@ public final class StopTimeWatch implements AutoCloseable {
     /** Stops measuring. Does not wait for a measurement in progress, which finishes on its own. */
     @Override
     public void close() {
-        thread.interrupt();
-    }
-
-    private void watch() {
-        try {
-            Thread.sleep(firstDelay.toMillis());
-            while (!Thread.currentThread().isInterrupted()) {
-                Thread.sleep(pauseAfter(measure()).toMillis());
-            }
-        } catch (InterruptedException closed) {
-            Thread.currentThread().interrupt();
-        }
+        task.close();
     }
 
     private GuardStopTime measure() throws InterruptedException {
@@ -109,9 +95,8 @@ public final class StopTimeWatch implements AutoCloseable {
         return current;
     }
 
-    static Duration pauseAfter(GuardStopTime known) {
-        boolean needsRetry = known.failure().isPresent() || known.assumed().compareTo(known.floor()) > 0;
-        return needsRetry ? RETRY_PAUSE : PAUSE;
+    static boolean isGood(GuardStopTime known) {
+        return known.failure().isEmpty() && known.assumed().compareTo(known.floor()) <= 0;
     }
 
     /** Logs the first result, and every result that changes the assumed stop time. */

@@ -5,7 +5,8 @@ import io.quorate.agent.disk.DiskReserve;
 import io.quorate.agent.loop.AgentLoop;
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthIssue;
-import io.quorate.agent.os.PeriodicTask;
+import io.quorate.agent.os.Task;
+import io.quorate.agent.os.TaskRunner;
 import io.quorate.agent.os.Volume;
 import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.ratis.RaftDirectory;
@@ -13,7 +14,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -34,8 +34,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class RaftSpace implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftSpace.class);
-    private static final Duration INTERVAL = Duration.ofMillis(200);
-    private static final Duration SETTLED_INTERVAL = Duration.ofSeconds(1);
 
     private final AgentConfig config;
     private final RaftDirectory directory;
@@ -166,7 +164,7 @@ public final class RaftSpace implements AutoCloseable {
         if (state.reserve.isEmpty()) {
             if (isOneVolume(directory.path(), stateDirectory)) {
                 // The reserve of the Raft log also serves the state files, for as long as this agent runs.
-                state.task.ifPresent(PeriodicTask::stopAfterCurrentRun);
+                state.task.ifPresent(TaskRunner::stopAfterCurrentRun);
                 return Optional.empty();
             }
             state.reserve = Optional.of(DiskReserve.forStateFiles(stateDirectory));
@@ -210,8 +208,8 @@ public final class RaftSpace implements AutoCloseable {
     @Override
     public void close() {
         // An interrupt would close the reserve file in the middle of a step.
-        raft.task.ifPresent(PeriodicTask::stopAfterCurrentRun);
-        state.task.ifPresent(PeriodicTask::stopAfterCurrentRun);
+        raft.task.ifPresent(TaskRunner::stopAfterCurrentRun);
+        state.task.ifPresent(TaskRunner::stopAfterCurrentRun);
     }
 
     @FunctionalInterface
@@ -226,20 +224,15 @@ public final class RaftSpace implements AutoCloseable {
     private static final class Watch {
         private Optional<DiskReserve> reserve = Optional.empty();
         private volatile Optional<HealthIssue> issue = Optional.empty();
-        private volatile Optional<PeriodicTask> task = Optional.empty();
+        private volatile Optional<TaskRunner> task = Optional.empty();
 
         void start(Check check) {
-            PeriodicTask polling = PeriodicTask.of("raft-space", () -> issue = check.run(), Watch::logFailure);
+            TaskRunner polling = new TaskRunner(Task.DISK_RESERVE, () -> {
+                issue = check.run();
+                return reserve.filter(DiskReserve::isSettled).isPresent();
+            });
             task = Optional.of(polling);
-            polling.start(Duration.ZERO, this::interval);
-        }
-
-        private Duration interval() {
-            return reserve.filter(DiskReserve::isSettled).isPresent() ? SETTLED_INTERVAL : INTERVAL;
-        }
-
-        private static void logFailure(Exception e) {
-            LOG.atWarn().setCause(e).log("could not check the free disk space");
+            polling.start();
         }
     }
 }

@@ -3,7 +3,8 @@ package io.quorate.agent.node;
 import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig.HttpTls;
 import io.quorate.agent.http.HttpServer;
-import io.quorate.agent.os.PeriodicTask;
+import io.quorate.agent.os.Task;
+import io.quorate.agent.os.TaskRunner;
 import io.quorate.agent.pki.HttpsCertificate;
 import io.quorate.agent.pki.IdentityException;
 import io.quorate.agent.rpc.ListenException;
@@ -26,7 +27,6 @@ import org.slf4j.LoggerFactory;
  * stays closed until it has a certificate, and keeps that certificate if its replacement is unusable.
  */
 final class ClientPort implements AutoCloseable {
-    static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
 
     private static final Logger LOG = LoggerFactory.getLogger(ClientPort.class);
 
@@ -34,7 +34,7 @@ final class ClientPort implements AutoCloseable {
     private final Address address;
     private final Optional<HttpTls> tls;
     private final Starter starter;
-    private final PeriodicTask task;
+    private final TaskRunner task = TaskRunner.of(Task.CLIENT_PORT, this::refresh);
     private volatile Optional<HttpsCertificate> certificate = Optional.empty();
     private volatile Optional<HttpServer> server = Optional.empty();
     private volatile List<Remark> remarks = List.of();
@@ -52,17 +52,14 @@ final class ClientPort implements AutoCloseable {
         this.address = address;
         this.tls = tls;
         this.starter = starter;
-        this.task = PeriodicTask.of(
-                "client-port",
-                this::refresh,
-                failure -> LOG.atWarn().setCause(failure).log("could not open the port of {}", setting));
     }
 
     /** Makes the first attempt on the calling thread, so that the port is normally open when the agent is ready. */
     void open(Duration interval) {
         task.runOnce();
         if (server.isEmpty() || tls.isPresent()) {
-            task.start(interval, interval);
+            task.start(interval);
+            task.runAfter(interval);
         }
     }
 

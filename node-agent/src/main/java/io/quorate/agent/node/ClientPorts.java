@@ -5,6 +5,7 @@ import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.http.HttpRouter;
 import io.quorate.agent.http.HttpServer;
 import io.quorate.agent.http.NodeSnapshot;
+import io.quorate.agent.os.Task;
 import io.quorate.common.ProblemSeverity;
 import io.quorate.common.Remark;
 import java.util.List;
@@ -41,7 +42,7 @@ public final class ClientPorts {
     }
 
     private static Optional<ClientPort> open(ClientPort port) {
-        port.open(ClientPort.RETRY_INTERVAL);
+        port.open(Task.CLIENT_PORT.shortPeriod);
         return Optional.of(port);
     }
 

@@ -2,25 +2,18 @@ package io.quorate.agent.node;
 
 import io.quorate.agent.decision.FailoverRehearsal;
 import io.quorate.agent.observation.ClusterView;
-import io.quorate.agent.os.PeriodicTask;
+import io.quorate.agent.os.Task;
+import io.quorate.agent.os.TaskRunner;
 import io.quorate.consensus.codec.CodecException;
 import io.quorate.consensus.codec.CommandCodec;
 import io.quorate.consensus.command.ClusterCommand;
-import java.time.Duration;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Runs a {@link FailoverRehearsal} once, on the thread {@code warm-up}, as soon as a standby could take over. */
 public final class FailoverWarmUp implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(FailoverWarmUp.class);
-    private static final Duration INTERVAL = Duration.ofSeconds(3);
 
     private final Supplier<ClusterView> cluster;
-    private final PeriodicTask task = PeriodicTask.of(
-            "warm-up",
-            this::rehearse,
-            failure -> LOG.atWarn().setCause(failure).log("could not warm up the failover code"));
+    private final TaskRunner task = TaskRunner.of(Task.WARM_UP, this::rehearse);
 
     private FailoverWarmUp(Supplier<ClusterView> cluster) {
         this.cluster = cluster;
@@ -28,7 +21,7 @@ public final class FailoverWarmUp implements AutoCloseable {
 
     public static FailoverWarmUp start(Supplier<ClusterView> cluster) {
         FailoverWarmUp warmUp = new FailoverWarmUp(cluster);
-        warmUp.task.start(INTERVAL, INTERVAL);
+        warmUp.task.start();
         return warmUp;
     }
 

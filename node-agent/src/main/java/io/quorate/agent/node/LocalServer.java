@@ -72,7 +72,8 @@ public record LocalServer(
         Thread observer = DaemonThreads.create("first-look", server::observe);
         observer.start();
         if (load.isPresent()) {
-            load.get().start();
+            // The first renewal of a restarted agent must already allow for a large server.
+            load.get().check();
         }
     }
 
@@ -130,7 +131,6 @@ public record LocalServer(
     @Override
     public void close() {
         stopTimeWatch.ifPresent(StopTimeWatch::close);
-        load.ifPresent(LoadWatch::close);
         closing.run();
     }
 }

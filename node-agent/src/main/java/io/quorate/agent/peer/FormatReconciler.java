@@ -3,7 +3,6 @@ package io.quorate.agent.peer;
 import io.quorate.agent.decision.FormatPlan;
 import io.quorate.agent.events.Journal;
 import io.quorate.agent.events.Note;
-import io.quorate.agent.os.PeriodicTask;
 import io.quorate.common.EventCode;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.UseFormat;
@@ -19,41 +18,16 @@ import org.slf4j.LoggerFactory;
  * Carries out the {@link FormatPlan} on the {@code format} thread. It raises the storage format of this node's Raft log
  * and, on the coordinator, the format version of the cluster.
  */
-public final class FormatReconciler implements AutoCloseable {
+public record FormatReconciler(
+        ClusterLog log, LogStorage storage, StatusBoard board, Journal journal, boolean isNewCluster) {
     private static final Logger LOG = LoggerFactory.getLogger(FormatReconciler.class);
-    private static final Duration INTERVAL = Duration.ofSeconds(2);
     private static final Duration PROPOSAL_DEADLINE = Duration.ofSeconds(2);
 
-    private final ClusterLog log;
-    private final LogStorage storage;
-    private final StatusBoard board;
-    private final Journal journal;
-    private final boolean isNewCluster;
-    private final PeriodicTask task = PeriodicTask.of("format", this::reconcile, FormatReconciler::logFailure);
-
-    FormatReconciler(ClusterLog log, LogStorage storage, StatusBoard board, Journal journal, boolean isNewCluster) {
-        this.log = log;
-        this.storage = storage;
-        this.board = board;
-        this.journal = journal;
-        this.isNewCluster = isNewCluster;
-    }
-
-    public static FormatReconciler start(
-            ClusterLog log, LogStorage storage, StatusBoard board, Journal journal, boolean isNewCluster) {
-        FormatReconciler reconciler = new FormatReconciler(log, storage, board, journal, isNewCluster);
-        reconciler.task.start(INTERVAL, INTERVAL);
-        return reconciler;
-    }
-
-    private static void logFailure(Exception e) {
-        LOG.atError().setCause(e).log("could not update the Raft log format, will retry");
-    }
-
-    void reconcile() {
+    /** Returns true once this node and the cluster use the latest format. */
+    public boolean reconcile() {
         ClusterState state = log.applied().state();
         if (!state.isBootstrapped()) {
-            return;
+            return false;
         }
         FormatPlan plan = FormatPlan.of(state, board.all());
         if (plan.storable() > storage.format()) {
@@ -64,6 +38,7 @@ public final class FormatReconciler implements AutoCloseable {
                     new UseFormat(plan.usable(), isNewCluster && plan.usable() >= ClusterCommand.DEGRADED_FORMAT);
             var unused = log.propose(next, PROPOSAL_DEADLINE).thenAccept(outcome -> report(state, next, outcome));
         }
+        return Math.min(state.formatVersion(), storage.format()) >= ClusterState.FORMAT_VERSION;
     }
 
     /**
@@ -91,10 +66,5 @@ public final class FormatReconciler implements AutoCloseable {
                     .addKeyValue("command", next)
                     .log("could not switch to the next Raft log format yet: {}", outcome);
         }
-    }
-
-    @Override
-    public void close() {
-        task.close();
     }
 }

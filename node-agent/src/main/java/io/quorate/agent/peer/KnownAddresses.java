@@ -2,7 +2,6 @@ package io.quorate.agent.peer;
 
 import io.quorate.agent.config.Address;
 import io.quorate.agent.os.DurableFiles;
-import io.quorate.agent.os.PeriodicTask;
 import io.quorate.agent.os.StateFile;
 import io.quorate.agent.pki.HostAddress;
 import io.quorate.consensus.log.ClusterLog;
@@ -10,7 +9,6 @@ import io.quorate.consensus.transport.HostName;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -21,19 +19,9 @@ import org.slf4j.LoggerFactory;
  * Resolves the host names of all members regularly, so that their addresses are known when a DNS outage begins. It stores the addresses for
  * an agent that is restarted during the outage.
  */
-public final class KnownAddresses implements AutoCloseable {
+public record KnownAddresses(Path stateDirectory, ClusterLog log) {
     private static final Logger LOG = LoggerFactory.getLogger(KnownAddresses.class);
-    private static final Duration INTERVAL = Duration.ofSeconds(10);
     private static final String FILE = "known-addresses";
-
-    private final Path file;
-    private final ClusterLog log;
-    private final PeriodicTask task = PeriodicTask.of("known-addresses", this::refresh, KnownAddresses::logFailure);
-
-    private KnownAddresses(Path stateDirectory, ClusterLog log) {
-        this.file = stateDirectory.resolve(FILE);
-        this.log = log;
-    }
 
     /** Makes this process use the stored addresses for names that it cannot resolve. A damaged file does not prevent the start. */
     public static void install(Path stateDirectory) {
@@ -49,17 +37,11 @@ public final class KnownAddresses implements AutoCloseable {
                                 .toList());
             }
         } catch (IOException e) {
-            logFailure(e);
+            LOG.atWarn().setCause(e).log("could not read the last addresses of the members");
         }
     }
 
-    public static KnownAddresses start(Path stateDirectory, ClusterLog log) {
-        KnownAddresses addresses = new KnownAddresses(stateDirectory, log);
-        addresses.task.start(Duration.ZERO, INTERVAL);
-        return addresses;
-    }
-
-    private void refresh() throws IOException {
+    public void refresh() throws IOException {
         String text = log.applied().state().members().values().stream()
                 .flatMap(member -> member.addresses().stream())
                 .map(address -> Address.parse(address).host())
@@ -68,15 +50,6 @@ public final class KnownAddresses implements AutoCloseable {
                         && !HostName.of(host).resolve().isEmpty())
                 .map(host -> host + " " + String.join(" ", HostName.of(host).knownAsText()) + "\n")
                 .collect(Collectors.joining());
-        boolean unused = !text.isEmpty() && DurableFiles.ofAgent().writeChanged(file, text);
-    }
-
-    private static void logFailure(Exception failure) {
-        LOG.atWarn().setCause(failure).log("could not read or store the last addresses of the members");
-    }
-
-    @Override
-    public void close() {
-        task.close();
+        boolean unused = !text.isEmpty() && DurableFiles.ofAgent().writeChanged(stateDirectory.resolve(FILE), text);
     }
 }

@@ -33,6 +33,7 @@ public final class StatusBoard {
     private final Map<NodeId, Entry> entries = new HashMap<>();
     private final Map<NodeId, WalRateMeter> meters = new HashMap<>();
     private final List<Consumer<NodeStatus>> listeners = new CopyOnWriteArrayList<>();
+    private final List<Consumer<NodeStatus>> listenersToAll = new CopyOnWriteArrayList<>();
 
     /**
      * Creates an empty board.
@@ -63,6 +64,7 @@ public final class StatusBoard {
         if (isSignificant) {
             listeners.forEach(listener -> listener.accept(status));
         }
+        listenersToAll.forEach(listener -> listener.accept(status));
         return true;
     }
 
@@ -99,6 +101,11 @@ public final class StatusBoard {
      */
     public void subscribe(Consumer<NodeStatus> listener) {
         listeners.add(listener);
+    }
+
+    /** Works like {@link #subscribe} for every status that is stored. */
+    public void subscribeToAll(Consumer<NodeStatus> listener) {
+        listenersToAll.add(listener);
     }
 
     /**

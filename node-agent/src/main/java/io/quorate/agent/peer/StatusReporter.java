@@ -2,7 +2,8 @@ package io.quorate.agent.peer;
 
 import io.quorate.agent.observation.Latency;
 import io.quorate.agent.observation.NodeStatus;
-import io.quorate.agent.os.PeriodicTask;
+import io.quorate.agent.os.Task;
+import io.quorate.agent.os.TaskRunner;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.ReportRequest;
 import java.time.Duration;
@@ -12,7 +13,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,9 +31,8 @@ public final class StatusReporter implements AutoCloseable {
     private final PeerChannels channels;
     private final Supplier<Optional<NodeStatus>> ownStatus;
     private final GroupWatch group;
-    private final PeriodicTask task = PeriodicTask.of("status-reporter", this::report, StatusReporter::logFailure);
+    private final TaskRunner task = TaskRunner.of(Task.STATUS_REPORT, this::report);
     private final Map<NodeId, String> problems = new ConcurrentSkipListMap<>();
-    private final AtomicBoolean isReportRequested = new AtomicBoolean();
     private final Map<NodeId, ReportSender> senders = new HashMap<>();
     private final Map<NodeId, CallCompletion> lastOutcomes = new HashMap<>();
     private long sequence;
@@ -54,7 +53,7 @@ public final class StatusReporter implements AutoCloseable {
 
     /** Sends a report now and then at the given interval. Call this only once. */
     public void start(Duration interval) {
-        task.start(Duration.ZERO, interval);
+        task.start(interval);
     }
 
     /**
@@ -62,9 +61,7 @@ public final class StatusReporter implements AutoCloseable {
      * in one report.
      */
     public void reportNow() {
-        if (isReportRequested.compareAndSet(false, true)) {
-            task.runSoon();
-        }
+        task.runSoon();
     }
 
     /** Stops reporting, without waiting for responses. The streams end with their channels. This method is idempotent. */
@@ -74,15 +71,7 @@ public final class StatusReporter implements AutoCloseable {
     }
 
     private void report() {
-        isReportRequested.set(false);
         newReport().ifPresent(this::send);
-    }
-
-    private static void logFailure(Exception e) {
-        LOG.atError()
-                .setCause(e)
-                .addKeyValue("operation", "report status")
-                .log("could not send this node's status; retrying");
     }
 
     /** Returns the connection problems with other agents that an operator has to fix. May be called from any thread. */

@@ -2,12 +2,12 @@ package io.quorate.agent.peer;
 
 import io.quorate.agent.config.Address;
 import io.quorate.agent.config.AgentConfig;
-import io.quorate.agent.os.PeriodicTask;
+import io.quorate.agent.os.Scheduler;
+import io.quorate.agent.os.Task;
 import io.quorate.agent.pki.IdentityException;
 import io.quorate.agent.transport.LocalTransport;
 import io.quorate.agent.transport.TlsMigrationStage;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -19,17 +19,16 @@ import org.slf4j.LoggerFactory;
  * Migrates this agent from plaintext to TLS together with the other agents. Afterwards it keeps the list of agent
  * endpoints in the local client certificate file for clusterctl up to date. It runs on the {@code transport} thread.
  */
-public final class TransportReconciler implements AutoCloseable {
+public final class TransportReconciler {
     private static final Logger LOG = LoggerFactory.getLogger(TransportReconciler.class);
-    private static final Duration INTERVAL = Duration.ofSeconds(5);
 
     private final LocalTransport transport;
     private final Optional<String> outdatedCertificate;
     private final Address self;
     private final PeerChannels channels;
-    private final PeriodicTask task = PeriodicTask.of("transport", this::reconcile, TransportReconciler::logFailure);
     private final BooleanSupplier knowsMembers;
     private boolean knewMembers;
+    private long caughtUpAt;
     private List<String> written = List.of();
     private volatile Optional<String> problem = Optional.empty();
 
@@ -48,11 +47,15 @@ public final class TransportReconciler implements AutoCloseable {
      * @param knowsMembers returns false while this agent's member list may be stale because it knows no Raft leader
      */
     public static TransportReconciler start(
-            LocalTransport transport, AgentConfig config, PeerChannels channels, BooleanSupplier knowsMembers) {
+            Scheduler scheduler,
+            LocalTransport transport,
+            AgentConfig config,
+            PeerChannels channels,
+            BooleanSupplier knowsMembers) {
 
         TransportReconciler reconciler = new TransportReconciler(transport, config, channels, knowsMembers);
         if (!config.isPlaintext()) {
-            reconciler.task.start(Duration.ZERO, INTERVAL);
+            scheduler.start(Task.TRANSPORT, reconciler::reconcile);
         }
         return reconciler;
     }
@@ -62,15 +65,15 @@ public final class TransportReconciler implements AutoCloseable {
         return Stream.concat(problem.stream(), outdatedCertificate.stream()).toList();
     }
 
-    private void reconcile() throws IOException, IdentityException, InterruptedException {
+    private boolean reconcile() throws IOException, IdentityException, InterruptedException {
         try {
             List<Address> others =
                     channels.others().values().stream().map(Address::parse).toList();
             TlsMigrationStage before = transport.stage();
-            // Require two consecutive checks, because a node that has just found a leader is still applying the entries
-            // that it missed.
+            // A node that has just found a leader is still applying the entries that it missed.
             boolean knowsNow = knowsMembers.getAsBoolean();
-            Optional<String> found = transport.advance(others, knowsNow && knewMembers);
+            caughtUpAt = knewMembers ? caughtUpAt : System.nanoTime() + Task.TRANSPORT.shortPeriod.toNanos();
+            Optional<String> found = transport.advance(others, knowsNow && System.nanoTime() - caughtUpAt >= 0);
             if (!found.equals(problem)) {
                 // The status cannot show the problem while the other agents reject this agent's reports.
                 found.ifPresent(message -> LOG.atInfo().log(message));
@@ -83,14 +86,11 @@ public final class TransportReconciler implements AutoCloseable {
             if (transport.stage() == TlsMigrationStage.DONE) {
                 writeOperatorFile(others);
             }
+            return transport.stage() == TlsMigrationStage.DONE && found.isEmpty();
         } catch (IOException | IdentityException | RuntimeException e) {
             problem = Optional.of("could not write the agent's TLS files: " + e.getMessage());
             throw e;
         }
-    }
-
-    private static void logFailure(Exception e) {
-        LOG.atError().setCause(e).log("could not update the agent's TLS state, will retry");
     }
 
     private void writeOperatorFile(List<Address> others) throws IOException, IdentityException {
@@ -101,10 +101,5 @@ public final class TransportReconciler implements AutoCloseable {
             transport.writeOperatorFile(endpoints);
             written = endpoints;
         }
-    }
-
-    @Override
-    public void close() {
-        task.close();
     }
 }

@@ -4,7 +4,9 @@ import io.quorate.agent.events.Journal;
 import io.quorate.agent.events.Note;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.SeenStatus;
-import io.quorate.agent.os.PeriodicTask;
+import io.quorate.agent.os.Scheduler;
+import io.quorate.agent.os.Task;
+import io.quorate.agent.os.TaskRunner;
 import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.postgres.archive.ArchiveReports;
 import io.quorate.agent.postgres.archive.ServerArchive;
@@ -19,27 +21,20 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reconciles the WAL archive. Runs on its own thread, {@code archive}, because the user's archive command may be slow.
  */
-public final class ArchiveReconciler implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(ArchiveReconciler.class);
-    /**
-     * The interval at which files are checked. The server is checked equally often while a new primary has inherited
-     * files to archive.
-     */
-    private static final Duration INTERVAL = Duration.ofMillis(250);
+public final class ArchiveReconciler {
 
     /** For this long after a promotion, the server is checked at every interval if there is work. */
     private static final Duration TAKEOVER = Duration.ofSeconds(30);
 
-    /** The time between two checks of the server afterwards, with and without work. */
+    /** The time between two checks of the server afterwards: with work, after an event, and otherwise. */
     private static final Duration BUSY = Duration.ofSeconds(1);
 
-    private static final Duration QUIET = Duration.ofSeconds(10);
+    private static final Duration AFTER_CHANGE = Duration.ofSeconds(10);
+    private static final Duration QUIET = Duration.ofMinutes(2);
 
     /**
      * How long to wait for the previous primary's archive position. It gives its archiver 5 s after the shutdown, and
@@ -59,61 +54,48 @@ public final class ArchiveReconciler implements AutoCloseable {
     private final ClusterLog log;
     private final StatusBoard board;
     private final Journal journal;
-    private final Optional<ServerArchive> serverArchive;
-    private final PeriodicTask task = PeriodicTask.conditional("archive", this::reconcile, this::logFailure);
+    private final ServerArchive archive;
+    private final TaskRunner task = new TaskRunner(Task.ARCHIVE, this::reconcile);
     private Optional<Promotion> checkedPromotion = Optional.empty();
     private long promotedAtNanos;
     private long checkedAtNanos;
 
-    private ArchiveReconciler(
-            NodeId self, ClusterLog log, StatusBoard board, Journal journal, Optional<ServerArchive> archive) {
+    public ArchiveReconciler(NodeId self, ClusterLog log, StatusBoard board, Journal journal, ServerArchive archive) {
         this.self = self;
         this.log = log;
         this.board = board;
         this.journal = journal;
-        this.serverArchive = archive;
+        this.archive = archive;
     }
 
-    /**
-     * Starts the reconciler.
-     *
-     * @param archive the server's WAL archive; empty on a witness
-     */
-    public static ArchiveReconciler start(
-            NodeId self, ClusterLog log, StatusBoard board, Journal journal, Optional<ServerArchive> archive) {
-        ArchiveReconciler reconciler = new ArchiveReconciler(self, log, board, journal, archive);
-        if (archive.isPresent()) {
-            reconciler.task.start(INTERVAL, INTERVAL);
-        }
-        return reconciler;
+    public void start(Scheduler scheduler) {
+        scheduler.start(task);
     }
 
     private boolean reconcile() throws IOException {
-        ServerArchive archive = serverArchive.orElseThrow();
         ClusterState state = log.applied().state();
         Optional<NodeId> primary = state.primary().map(Promotion::holder);
         archive.refreshMark();
         if (primary.isEmpty() || state.isInMaintenance(self)) {
             return false;
         }
-        if (primary.get().equals(self)) {
-            if (!isDue(state, archive)) {
-                return false;
-            }
+        if (!primary.get().equals(self)) {
+            follow(state.primary().orElseThrow());
+            return true;
+        }
+        if (isDue(state)) {
             for (String event : archive.poll(state.history(), reports(state), LIMIT)) {
                 journal.note(Note.of(state.lastEpoch(), EventCode.WAL_ARCHIVE_CHECKED, event));
             }
-        } else {
-            follow(state.primary().orElseThrow(), archive);
         }
-        return true;
+        return !isWithin(TAKEOVER, promotedAtNanos);
     }
 
     /**
      * Adopts the archive position that the primary reports. A new primary reports an old position until it has archived
      * the WAL that it inherited, and that must not replace the later position of the previous primary.
      */
-    private void follow(Promotion primary, ServerArchive archive) throws IOException {
+    private void follow(Promotion primary) throws IOException {
         archive.standBy();
         Optional<WalPosition> archivedUpTo = board.last(primary.holder())
                 .flatMap(seen -> seen.status().archived())
@@ -128,11 +110,11 @@ public final class ArchiveReconciler implements AutoCloseable {
      * Returns true if the server should be checked now. A new primary is checked immediately, because until it has
      * archived its inherited WAL, a restore to the latest state would silently lack rows.
      */
-    private boolean isDue(ClusterState state, ServerArchive archive) throws IOException {
+    private boolean isDue(ClusterState state) throws IOException {
         if (!checkedPromotion.equals(state.primary())) {
             checkedPromotion = state.primary();
             promotedAtNanos = System.nanoTime();
-        } else if (isWithin(QUIET, checkedAtNanos)) {
+        } else if (isWithin(task.isSettling() ? AFTER_CHANGE : QUIET, checkedAtNanos)) {
             boolean mayCheck = isWithin(TAKEOVER, promotedAtNanos) || !isWithin(BUSY, checkedAtNanos);
             if (!mayCheck || !archive.isPollDue()) {
                 return false;
@@ -162,14 +144,5 @@ public final class ArchiveReconciler implements AutoCloseable {
 
     private static boolean isWithin(Duration span, long startNanos) {
         return System.nanoTime() - startNanos < span.toNanos();
-    }
-
-    private void logFailure(Exception failure) {
-        LOG.atWarn().addKeyValue("node", self).setCause(failure).log("could not reconcile the WAL archive");
-    }
-
-    @Override
-    public void close() {
-        task.close();
     }
 }

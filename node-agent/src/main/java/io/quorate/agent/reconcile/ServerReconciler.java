@@ -4,7 +4,10 @@ import io.quorate.agent.events.Journal;
 import io.quorate.agent.events.Note;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.SeenStatus;
-import io.quorate.agent.os.PeriodicTask;
+import io.quorate.agent.os.Scheduler;
+import io.quorate.agent.os.Task;
+import io.quorate.agent.os.TaskEvent;
+import io.quorate.agent.os.TaskRunner;
 import io.quorate.agent.peer.StatusBoard;
 import io.quorate.common.EventCode;
 import io.quorate.consensus.log.AppliedState;
@@ -17,17 +20,13 @@ import io.quorate.consensus.model.Promotion;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Repairs what the cluster relies on in this node's PostgreSQL, such as roles and privileges, regardless of who changed
- * it. Runs on its own thread, {@code upkeep}, every 5 s, and also shortly after this node is promoted, because the
+ * it. Runs on its own thread, {@code upkeep}, periodically, and also shortly after this node is promoted, because the
  * standbys connect to it then.
  */
-public final class ServerReconciler implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(ServerReconciler.class);
-    private static final Duration INTERVAL = Duration.ofSeconds(5);
+public final class ServerReconciler {
     private static final Duration LIMIT = Duration.ofSeconds(5);
 
     /**
@@ -40,32 +39,27 @@ public final class ServerReconciler implements AutoCloseable {
     private final ClusterLog log;
     private final StatusBoard board;
     private final Journal journal;
-    private final Optional<ServerRepair> upkeep;
-    private final PeriodicTask task = PeriodicTask.conditional("upkeep", this::reconcile, this::logFailure);
+    private final ServerRepair server;
+    private final TaskRunner task = new TaskRunner(Task.REPAIR, this::reconcile);
     private volatile Epoch primaryEpoch = Epoch.NONE;
 
-    private ServerReconciler(
-            NodeId self, ClusterLog log, StatusBoard board, Journal journal, Optional<ServerRepair> upkeep) {
+    public ServerReconciler(NodeId self, ClusterLog log, StatusBoard board, Journal journal, ServerRepair server) {
         this.self = self;
         this.log = log;
         this.board = board;
         this.journal = journal;
-        this.upkeep = upkeep;
+        this.server = server;
     }
 
-    /**
-     * Starts the reconciler.
-     *
-     * @param upkeep performs the repairs; empty on a witness
-     */
-    public static ServerReconciler start(
-            NodeId self, ClusterLog log, StatusBoard board, Journal journal, Optional<ServerRepair> upkeep) {
-        ServerReconciler reconciler = new ServerReconciler(self, log, board, journal, upkeep);
-        if (upkeep.isPresent()) {
-            log.subscribe(reconciler::onApplied);
-            reconciler.task.start(Duration.ZERO, INTERVAL);
-        }
-        return reconciler;
+    public void start(Scheduler scheduler) {
+        log.subscribe(this::onApplied);
+        scheduler.start(task);
+        scheduler.start(TaskRunner.of(Task.SERVER_EDITS, () -> {
+            ClusterState state = log.applied().state();
+            if (state.isBootstrapped() && !state.isInMaintenance(self)) {
+                scheduler.observe(TaskEvent.SERVER_EDIT, self, server.fingerprint(LIMIT));
+            }
+        }));
     }
 
     private void onApplied(AppliedState applied) {
@@ -87,7 +81,6 @@ public final class ServerReconciler implements AutoCloseable {
         if (!state.isBootstrapped() || state.isInMaintenance(self)) {
             return false;
         }
-        ServerRepair server = upkeep.orElseThrow();
         // An adoption reads Debian's configuration until the cluster has its data.
         if (state.systemIdentifier().isPresent()) {
             server.unregisterFromDebian()
@@ -104,18 +97,9 @@ public final class ServerReconciler implements AutoCloseable {
         for (String event : server.reconcile(promotion(state).isPresent(), LIMIT)) {
             journal.note(Note.of(state.lastEpoch(), EventCode.SERVER_REPAIRED, event));
         }
-        return true;
-    }
-
-    private void logFailure(Exception failure) {
-        LOG.atWarn()
-                .addKeyValue("node", self)
-                .setCause(failure)
-                .log("could not check and repair the PostgreSQL server");
-    }
-
-    @Override
-    public void close() {
-        task.close();
+        return server.isIdle()
+                && view.fresh(self)
+                        .filter(own -> own.remarks().problems().isEmpty())
+                        .isPresent();
     }
 }

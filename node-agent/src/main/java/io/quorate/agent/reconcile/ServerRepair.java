@@ -49,7 +49,7 @@ public final class ServerRepair {
     private static final String SUBSCRIPTIONS = "subscriptions";
     private static final String PLUGINS = "output plugins";
     private static final String LIBRARIES = "libraries";
-    private static final Duration PROGRAM_CHECK_INTERVAL = Duration.ofSeconds(30);
+    private static final Duration PROGRAM_CHECK_INTERVAL = Duration.ofMinutes(10);
 
     private final ServerContext context;
     private final ClusterRoles roles;
@@ -61,10 +61,13 @@ public final class ServerRepair {
     private final ServerTlsReconciler tls;
     private final ServerArchive archive;
     private boolean isReloadDue;
-    private Deadline nextProgramCheck = Deadline.in(PROGRAM_CHECK_INTERVAL);
+    private Deadline nextProgramCheck = Deadline.in(Duration.ofSeconds(30));
+    private List<?> checkedPrograms;
+    private boolean isIdle;
 
     public ServerRepair(ServerContext context) {
         this.context = context;
+        this.checkedPrograms = new ServerFingerprint(context).programs();
         this.roles = new ClusterRoles(context.settings(), context.secrets());
         this.warnings = new SessionWarnings(context);
         this.settings = new ForeignSettings(context);
@@ -85,6 +88,7 @@ public final class ServerRepair {
      * @throws IOException if the pass cannot run now; the caller should retry
      */
     public List<String> reconcile(boolean isPromoted, Duration limit) throws IOException, InterruptedException {
+        isIdle = false;
         checkPrograms();
         Deadline deadline = Deadline.in(limit);
         maintainSpareSession(deadline);
@@ -94,6 +98,17 @@ public final class ServerRepair {
             // The server observer reports the connection failure.
             return List.of();
         }
+    }
+
+    /** Returns true if the last pass was complete and had nothing to do. */
+    boolean isIdle() {
+        return isIdle;
+    }
+
+    /** Returns the {@link ServerFingerprint}, after replacing a lost spare session. May be called from any thread. */
+    List<?> fingerprint(Duration limit) {
+        maintainSpareSession(Deadline.in(limit));
+        return new ServerFingerprint(context).read(Deadline.in(limit));
     }
 
     /**
@@ -163,7 +178,9 @@ public final class ServerRepair {
 
     private void checkPrograms() throws InterruptedException {
         ProgramCheck programs = new ProgramCheck(context);
-        if (nextProgramCheck.hasPassed() || programs.hasFailed()) {
+        List<?> installed = new ServerFingerprint(context).programs();
+        if (nextProgramCheck.hasPassed() || programs.hasFailed() || !installed.equals(checkedPrograms)) {
+            checkedPrograms = installed;
             nextProgramCheck = Deadline.in(PROGRAM_CHECK_INTERVAL);
             Optional<String> unused = programs.run();
         }
@@ -212,6 +229,7 @@ public final class ServerRepair {
                     .map(this::log)
                     .ifPresent(done::add);
 
+            isIdle = done.isEmpty() && acceptsTls().isPresent();
             return done;
         } catch (SQLException | OperationFailed e) {
             throw new IOException(

@@ -1,14 +1,12 @@
 package io.quorate.agent.service;
 
-import io.quorate.agent.os.DaemonThreads;
+import io.quorate.agent.os.Task;
+import io.quorate.agent.os.TaskRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Maintains a symbolic link to PostgreSQL's socket in the directory where the system's {@code psql} expects it, for a
@@ -16,14 +14,11 @@ import org.slf4j.LoggerFactory;
  * exits, because PostgreSQL may keep running. A server that needs the name later replaces the link itself.
  */
 public final class SocketLink implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(SocketLink.class);
     private static final String VARIABLE = "QUORATE_AGENT_SOCKET_LINK_DIRECTORY";
-    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
 
     private final Path socket;
     private final Path link;
-    private final Thread thread = DaemonThreads.create("socket-link", this::maintain);
-    private boolean isFailureLogged;
+    final TaskRunner task = TaskRunner.of(Task.SOCKET_LINK, this::ensureLink);
 
     SocketLink(Path socket, Path directory) {
         this.socket = socket;
@@ -37,25 +32,12 @@ public final class SocketLink implements AutoCloseable {
             return Optional.empty();
         }
         SocketLink started = new SocketLink(socket, Path.of(directory));
-        started.thread.start();
+        started.task.start();
         return Optional.of(started);
     }
 
-    /**
-     * Checks the link periodically, because a server that is to be adopted occupies the name until its owner stops it.
-     */
-    private void maintain() {
-        try {
-            while (true) {
-                ensureLink();
-                Thread.sleep(CHECK_INTERVAL.toMillis());
-            }
-        } catch (InterruptedException closed) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    void ensureLink() {
+    /** Runs periodically, because a server that is to be adopted occupies the name until its owner stops it. */
+    private void ensureLink() throws IOException {
         // A server creates the lock file before its socket, so the link never takes the place of a socket.
         if (Files.exists(link) || Files.exists(Path.of(link + ".lock")) || !Files.exists(socket)) {
             return;
@@ -67,19 +49,12 @@ public final class SocketLink implements AutoCloseable {
             }
             Files.createSymbolicLink(link, socket);
         } catch (IOException e) {
-            if (!isFailureLogged) {
-                isFailureLogged = true;
-                LOG.atInfo().log(
-                        "could not create symbolic link {} ({}): run psql with -h {}",
-                        link,
-                        e.toString(),
-                        socket.getParent());
-            }
+            throw new IOException(link + " (" + e + "): run psql with -h " + socket.getParent(), e);
         }
     }
 
     @Override
     public void close() {
-        thread.interrupt();
+        task.close();
     }
 }

@@ -5,7 +5,9 @@ import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.ConfigException;
 import io.quorate.agent.config.ConfigSource;
 import io.quorate.agent.config.LoadedConfig;
-import io.quorate.agent.os.PeriodicTask;
+import io.quorate.agent.os.Scheduler;
+import io.quorate.agent.os.Task;
+import io.quorate.agent.os.TaskRunner;
 import io.quorate.agent.peer.FormatHold;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.common.ProblemCode;
@@ -31,9 +33,8 @@ import org.slf4j.LoggerFactory;
  * Reports the values in the agent configuration file that are not in effect, as notes in the node's status and once in
  * the agent log. It also stores the active values for {@code quorate-agent check}.
  */
-public final class ConfigWatch implements AutoCloseable {
+public final class ConfigWatch {
     private static final Logger LOG = LoggerFactory.getLogger(ConfigWatch.class);
-    public static final Duration INTERVAL = Duration.ofSeconds(5);
 
     /** An unchanged file can still become invalid, because it refers to other files. */
     private static final Duration REVALIDATION = Duration.ofMinutes(1);
@@ -43,7 +44,7 @@ public final class ConfigWatch implements AutoCloseable {
     private final NodeId self;
     private final ConfigSource source;
     private final ClusterLog log;
-    private final PeriodicTask task = PeriodicTask.conditional("config-watch", this::check, this::logFailure);
+    private final TaskRunner task = new TaskRunner(Task.AGENT_CONFIG, this::check);
     private final FormatHold formatHold;
     private volatile List<Remark> notes;
 
@@ -62,9 +63,10 @@ public final class ConfigWatch implements AutoCloseable {
         this.notes = formatHold.notes();
     }
 
-    public static ConfigWatch start(ConfigSource source, ClusterLog log) {
+    public static ConfigWatch start(Scheduler scheduler, ConfigSource source, ClusterLog log) {
         ConfigWatch watch = new ConfigWatch(source, log);
-        watch.task.start(Duration.ofSeconds(1), INTERVAL);
+        scheduler.start(watch.task);
+        watch.task.runAfter(Duration.ofSeconds(1));
         return watch;
     }
 
@@ -159,14 +161,5 @@ public final class ConfigWatch implements AutoCloseable {
             parsed = Optional.of(new Parsed(text, source.readAgain(), Deadline.in(REVALIDATION)));
         }
         return parsed.orElseThrow().config();
-    }
-
-    private void logFailure(Exception failure) {
-        LOG.atWarn().addKeyValue("node", self).setCause(failure).log("could not store the agent's active settings");
-    }
-
-    @Override
-    public void close() {
-        task.close();
     }
 }

@@ -119,6 +119,10 @@ public final class NodeSettings {
         new PausedRecovery(context).shutDownServer(lacking, limit);
     }
 
+    boolean hasProblems() {
+        return !context.problems().reported(TOPIC).isEmpty();
+    }
+
     /** Returns the settings version in this node's files, or 0 if none has been installed. */
     public long version() throws IOException {
         return files.version();

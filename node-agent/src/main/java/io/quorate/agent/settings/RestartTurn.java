@@ -5,38 +5,37 @@ import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PauseState;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Decides when a standby that needs a restart may restart. Standbys restart one after another, so that commits on the
- * primary always have a synchronous standby. Each standby counts its own checks and does not coordinate with the
+ * primary always have a synchronous standby. Each standby measures its own wait and does not coordinate with the
  * others. Not thread-safe.
  */
 final class RestartTurn {
-    /**
-     * The number of checks allowed for each standby. They take longer than a restart plus the offset between the
-     * standbys' checks.
-     */
-    private static final int CHECKS_PER_STANDBY = 2;
+    /** The time allowed for each standby. It exceeds a restart plus the offset between the standbys' checks. */
+    private static final Duration PER_STANDBY = Duration.ofSeconds(10);
 
     private final NodeId self;
-    private int checks;
+    private OptionalLong neededSince = OptionalLong.empty();
 
     RestartTurn(NodeId self) {
         this.self = self;
     }
 
     /**
-     * Counts one check, and returns true if this standby may restart now. Returns false while the cluster is paused or
+     * Returns true if this standby may restart now. Returns false while the cluster is paused or
      * this node is in maintenance, because the server would not be started again.
      */
-    boolean isDue(ClusterState state, boolean isNeeded) {
+    boolean isDue(ClusterState state, boolean isNeeded, long nanos) {
         if (!isNeeded || state.pause().kind() != PauseState.Kind.RUNNING || state.isInMaintenance(self)) {
-            checks = 0;
+            neededSince = OptionalLong.empty();
             return false;
         }
-        checks++;
-        return checks > CHECKS_PER_STANDBY * standbysBefore(state);
+        neededSince = OptionalLong.of(neededSince.orElse(nanos));
+        return nanos - neededSince.getAsLong() >= PER_STANDBY.toNanos() * standbysBefore(state);
     }
 
     /**

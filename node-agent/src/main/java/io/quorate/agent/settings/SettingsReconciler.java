@@ -1,10 +1,12 @@
 package io.quorate.agent.settings;
 
-import io.quorate.agent.os.PeriodicTask;
+import io.quorate.agent.os.Scheduler;
+import io.quorate.agent.os.Task;
+import io.quorate.agent.os.TaskRunner;
 import io.quorate.agent.peer.PeerChannels;
+import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.consensus.codec.CodecException;
 import io.quorate.consensus.codec.SettingsCodec;
-import io.quorate.consensus.log.AppliedState;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
@@ -19,8 +21,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Applies the cluster-wide settings to this node's PostgreSQL, and validates proposed settings against it. Everything
@@ -28,26 +28,23 @@ import org.slf4j.LoggerFactory;
  * for the other.
  */
 public final class SettingsReconciler implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(SettingsReconciler.class);
-    private static final Duration INTERVAL = Duration.ofSeconds(5);
     private static final Duration LIMIT = Duration.ofSeconds(5);
     /** The timeout for validating proposed settings, including the time spent waiting for the thread. */
     private static final Duration VALIDATION_TIMEOUT = LIMIT.plusSeconds(1);
 
     /**
-     * The number of checks for which an older settings version is ignored. A Raft log that is catching up shows
+     * The time for which an older settings version is ignored. A Raft log that is catching up shows
      * outdated versions briefly, but after a quorum recovery an older version may be permanent.
      */
-    private static final int CHECKS_BEFORE_OLDER_VERSION = 3;
+    private static final Duration BEFORE_OLDER_VERSION = Duration.ofSeconds(15);
 
     private final NodeId self;
     private final ClusterLog log;
     private final Optional<NodeSettings> settings;
-    private final PeriodicTask task = PeriodicTask.conditional("settings", this::reconcile, this::logFailure);
+    private final TaskRunner task = new TaskRunner(Task.PARAMETERS, this::reconcile);
     private final RestartTurn turn;
     private final RepositoryTrial repositoryTrial = new RepositoryTrial();
-    private volatile SettingsVersion lastSeenVersion = SettingsVersion.NONE;
-    private int olderVersionChecks;
+    private Optional<Deadline> olderVersionDue = Optional.empty();
 
     private SettingsReconciler(NodeId self, ClusterLog log, Optional<NodeSettings> settings) {
         this.self = self;
@@ -61,12 +58,13 @@ public final class SettingsReconciler implements AutoCloseable {
      *
      * @param settings the server's settings; empty on a witness
      */
-    public static SettingsReconciler start(NodeId self, ClusterLog log, Optional<NodeSettings> settings) {
+    public static SettingsReconciler start(
+            Scheduler scheduler, NodeId self, ClusterLog log, Optional<NodeSettings> settings) {
         SettingsReconciler reconciler = new SettingsReconciler(self, log, settings);
         if (settings.isPresent()) {
-            log.subscribe(reconciler::onApplied);
-            reconciler.onApplied(log.applied());
-            reconciler.task.start(Duration.ZERO, INTERVAL);
+            log.subscribe(applied -> settings.get().recorded(applied.state().postgresSettings()));
+            settings.get().recorded(log.applied().state().postgresSettings());
+            scheduler.start(reconciler.task);
         }
         return reconciler;
     }
@@ -75,35 +73,27 @@ public final class SettingsReconciler implements AutoCloseable {
         return new SettingsValidator(self, channels::channel, this::validateLocally);
     }
 
-    private void onApplied(AppliedState applied) {
-        SettingsVersion version = applied.state().postgresSettings();
-        if (!version.equals(lastSeenVersion)) {
-            lastSeenVersion = version;
-            settings.ifPresent(target -> target.recorded(version));
-            task.runSoon();
-        }
-    }
-
     private boolean reconcile() throws IOException, InterruptedException {
         ClusterState state = log.applied().state();
         if (!state.isBootstrapped() || settings.isEmpty() || state.isInMaintenance(self)) {
             return false;
         }
-        restartIfRecoveryPaused(settings.get(), state);
+        boolean isPaused = restartIfRecoveryPaused(settings.get(), state);
         apply(settings.get(), state.postgresSettings());
-        return true;
+        return !isPaused && olderVersionDue.isEmpty() && !settings.get().hasProblems();
     }
 
     /**
      * Stops a standby whose recovery is paused because its parameters are lower than the primary's. The control loop
-     * then starts it again.
+     * then starts it again. Returns true if recovery was paused.
      */
-    private void restartIfRecoveryPaused(NodeSettings target, ClusterState state)
+    private boolean restartIfRecoveryPaused(NodeSettings target, ClusterState state)
             throws IOException, InterruptedException {
         Map<String, String> lacking = target.lackingForReplay(LIMIT);
-        if (turn.isDue(state, !lacking.isEmpty())) {
+        if (turn.isDue(state, !lacking.isEmpty(), System.nanoTime())) {
             target.shutDownPausedStandby(lacking, LIMIT);
         }
+        return !lacking.isEmpty();
     }
 
     private void apply(NodeSettings target, SettingsVersion version) throws IOException, InterruptedException {
@@ -111,14 +101,12 @@ public final class SettingsReconciler implements AutoCloseable {
             // No cluster-wide settings were ever recorded, so this node's configuration files are left to the operator.
             return;
         }
-        olderVersionChecks = version.number() < target.version() ? olderVersionChecks + 1 : 0;
-        if (olderVersionChecks == 0 || olderVersionChecks > CHECKS_BEFORE_OLDER_VERSION) {
+        olderVersionDue = version.number() < target.version()
+                ? olderVersionDue.or(() -> Optional.of(Deadline.in(BEFORE_OLDER_VERSION)))
+                : Optional.empty();
+        if (olderVersionDue.map(Deadline::hasPassed).orElse(true)) {
             target.apply(version, LIMIT);
         }
-    }
-
-    private void logFailure(Exception failure) {
-        LOG.atWarn().addKeyValue("node", self).setCause(failure).log("could not apply the cluster-wide settings");
     }
 
     /**

@@ -7,7 +7,8 @@ import io.quorate.agent.events.Note;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
-import io.quorate.agent.os.PeriodicTask;
+import io.quorate.agent.os.Task;
+import io.quorate.agent.os.TaskRunner;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -36,8 +37,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Watches the source hosts from each voting data node, on the thread {@code source}. It records the upstream of a standby
@@ -45,20 +44,16 @@ import org.slf4j.LoggerFactory;
  * Every data node also runs {@link SourceAccess}, on the thread {@code source-access}.
  */
 final class SourceWatch implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(SourceWatch.class);
-    private static final Duration INTERVAL = Duration.ofSeconds(2);
-    private static final Duration SEARCH_INTERVAL = Duration.ofMillis(500);
-    private static final Duration ACCESS_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration LIMIT = Duration.ofSeconds(2);
     private static final String TOPIC = "source";
 
     private final ServerContext context;
     private final Supplier<ClusterView> views;
     private final Proposals proposals;
     private final Journal journal;
-    private final PeriodicTask task = PeriodicTask.of(
-            TOPIC, this::poll, failure -> LOG.atWarn().setCause(failure).log("could not check the source"));
+    private final TaskRunner task = new TaskRunner(Task.SOURCE, this::poll);
     private final SourceAccess rules;
-    private final PeriodicTask access;
+    private final TaskRunner access;
     private List<?> accessInputs = List.of();
     private volatile Optional<SourceProbe> probe = Optional.empty();
     private Optional<StandbyCluster.Phase> phase = Optional.empty();
@@ -70,10 +65,8 @@ final class SourceWatch implements AutoCloseable {
         this.proposals = proposals;
         this.journal = journal;
         this.rules = new SourceAccess(context);
-        this.access = PeriodicTask.of(
-                "source-access",
-                () -> rules.check(views.get().state()),
-                failure -> LOG.atWarn().setCause(failure).log("could not check the access rules of the source"));
+        this.access =
+                TaskRunner.of(Task.SOURCE_ACCESS, () -> rules.check(views.get().state()));
     }
 
     /** Returns the name of the optional slot with which a source keeps the WAL for a standby cluster. */
@@ -86,8 +79,8 @@ final class SourceWatch implements AutoCloseable {
         if (now.isPresent() && !now.equals(phase)) {
             isSearching = true;
             if (phase.isEmpty()) {
-                task.start(INTERVAL, () -> isSearching ? SEARCH_INTERVAL : INTERVAL);
-                access.start(Duration.ZERO, ACCESS_INTERVAL);
+                task.start();
+                access.start();
             }
             phase = now;
             task.runSoon();
@@ -97,7 +90,7 @@ final class SourceWatch implements AutoCloseable {
         if (now.isPresent() && !inputs.equals(accessInputs)) {
             accessInputs = inputs;
             // The control loop and the settings take effect first.
-            access.runAfter(SEARCH_INTERVAL);
+            access.runAfter(Task.SOURCE.shortPeriod);
         }
     }
 
@@ -109,11 +102,11 @@ final class SourceWatch implements AutoCloseable {
         task.runSoon();
     }
 
-    private void poll() throws IOException, InterruptedException {
+    private boolean poll() throws IOException, InterruptedException {
         ClusterView view = views.get();
         ClusterState state = view.state();
         if (!state.layout().placementOf(context.settings().node()).isVoter()) {
-            return;
+            return true;
         }
         try {
             SourceProbe hosts = probe(watched(state));
@@ -140,6 +133,7 @@ final class SourceWatch implements AutoCloseable {
                 advanceSlot(
                         view, hosts.session(survey.live().orElseThrow().server().address()));
             }
+            return !isSearching;
         } catch (OperationFailed | SQLException e) {
             throw new IOException(e.getMessage(), e);
         }
@@ -185,7 +179,7 @@ final class SourceWatch implements AutoCloseable {
     /** Proposes the update. It is rejected if another node was faster, and the next poll then decides again. */
     private void record(ClusterState before, SourceCommand.Report command) {
         SourceServer server = command.server();
-        if (proposals.propose(command, INTERVAL).join().isApplied()
+        if (proposals.propose(command, LIMIT).join().isApplied()
                 && before.isFollowing()
                 && before.sourceServer().filter(server::isSameStream).isEmpty()) {
             journal.note(Note.of(
@@ -208,7 +202,7 @@ final class SourceWatch implements AutoCloseable {
                                 hosts.session(known.server().address()),
                                 known.server().isPrimary(),
                                 state.lastEpoch(),
-                                Deadline.in(INTERVAL));
+                                Deadline.in(LIMIT));
             }
         }
     }

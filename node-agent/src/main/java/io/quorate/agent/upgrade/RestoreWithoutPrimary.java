@@ -5,7 +5,8 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.operations.OperationHandle;
 import io.quorate.agent.operations.RunningOperations;
-import io.quorate.agent.os.PeriodicTask;
+import io.quorate.agent.os.Task;
+import io.quorate.agent.os.TaskRunner;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.datadir.PendingRestore;
 import io.quorate.agent.upgrade.model.Findings;
@@ -34,8 +35,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Replaces the cluster's data while no node can become primary. As in {@link DataReplacement}, one Raft log entry
@@ -43,10 +42,8 @@ import org.slf4j.LoggerFactory;
  * if its agent or host is restarted in between.
  */
 public final class RestoreWithoutPrimary implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(RestoreWithoutPrimary.class);
 
     private static final Duration POLL = Duration.ofMillis(100);
-    private static final Duration SETTLE_INTERVAL = Duration.ofSeconds(2);
     /** Limits each wait for another node's lease to end, for the control loop, and for the new primary. */
     private static final Duration WAIT_LIMIT = Duration.ofMinutes(2);
 
@@ -58,12 +55,10 @@ public final class RestoreWithoutPrimary implements AutoCloseable {
     private final Function<Runnable, CompletableFuture<?>> loop;
     private final ReplacementProposer proposer;
     /** Runs both the requests and {@link #settle}, so that they never overlap. */
-    private final PeriodicTask thread;
+    private final TaskRunner thread = new TaskRunner(Task.OFFLINE_RESTORE, this::settle);
 
     /** The state in which the running restore began, until it reaches its point of no return. */
     private volatile Optional<ClusterState> began = Optional.empty();
-
-    private boolean mayBePending = true;
 
     /**
      * Creates the service, and completes a restore that an earlier agent has begun.
@@ -85,13 +80,9 @@ public final class RestoreWithoutPrimary implements AutoCloseable {
         this.files = files;
         this.loop = loop;
         this.proposer = new ReplacementProposer(log, proposals);
-        this.thread = PeriodicTask.of(
-                "offline-restore",
-                this::settle,
-                failure -> LOG.atWarn().addKeyValue("node", self).log("could not {}", failure.getMessage()));
         log.subscribe(applied -> began.flatMap(before -> overtaken(before, applied.state()))
                 .ifPresent(cause -> operations.cancelAll("because " + cause)));
-        thread.start(Duration.ZERO, SETTLE_INTERVAL);
+        thread.runSoon();
     }
 
     /** Returns what has ended the situation in which the operator confirmed the restore. */
@@ -139,7 +130,6 @@ public final class RestoreWithoutPrimary implements AutoCloseable {
     private ActionResult<Findings> restore(Request request) {
         OperationHandle entry = request.entry();
         began = Optional.of(request.checked());
-        mayBePending = true;
         try {
             Optional<String> earlier = completeEarlier();
             if (earlier.isPresent()) {
@@ -305,16 +295,12 @@ public final class RestoreWithoutPrimary implements AutoCloseable {
 
     /**
      * Installs or discards the data of a restore that has ended early. Proposed data is kept until the Raft log has reached
-     * its epoch, because only then is the proposal either applied or void.
+     * its epoch, because only then is the proposal either applied or void. Returns true if there is no such data.
      */
-    private void settle() throws IOException {
-        if (!mayBePending) {
-            return;
-        }
+    private boolean settle() throws IOException {
         Optional<PendingRestore> found = valueOf(files.pending());
-        mayBePending = found.isPresent();
         if (found.isEmpty()) {
-            return;
+            return true;
         }
         // Read this first: the Raft log may accept the data at any moment before it has reached that epoch.
         boolean isDecided =
@@ -324,6 +310,7 @@ public final class RestoreWithoutPrimary implements AutoCloseable {
         } else if (isDecided) {
             require(files.discard());
         }
+        return false;
     }
 
     /** Returns true if the Raft log has accepted the data, and the data is not installed yet. */
@@ -346,7 +333,7 @@ public final class RestoreWithoutPrimary implements AutoCloseable {
 
     private static <T> void require(ActionResult<T> result) throws IOException {
         if (result instanceof ActionResult.Failed<T> failed) {
-            throw new IOException(failed.reason());
+            throw new IOException("could not " + failed.reason());
         }
     }
 

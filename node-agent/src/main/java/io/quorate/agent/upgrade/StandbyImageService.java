@@ -4,7 +4,9 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.quorate.agent.os.PeriodicTask;
+import io.quorate.agent.os.Scheduler;
+import io.quorate.agent.os.Task;
+import io.quorate.agent.os.TaskRunner;
 import io.quorate.agent.peer.PeerChannels;
 import io.quorate.agent.peer.StatusBoard;
 import io.quorate.agent.rpc.Refusals;
@@ -18,10 +20,7 @@ import io.quorate.proto.v1.ReadImageReply;
 import io.quorate.proto.v1.ReadImageRequest;
 import io.quorate.proto.v1.StandbyImageServiceGrpc;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Serves this node's {@link StandbyImage} to the other agents, and removes it when none needs it. All disk access runs on
@@ -29,16 +28,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class StandbyImageService extends StandbyImageServiceGrpc.StandbyImageServiceImplBase
         implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(StandbyImageService.class);
-    private static final Duration CLEANUP_INTERVAL = Duration.ofSeconds(10);
 
     private final ClusterLog log;
     private final StatusBoard board;
     private final Optional<StandbyImage> image;
-    private final PeriodicTask task = PeriodicTask.of(
-            "standby-image",
-            this::cleanUp,
-            failure -> LOG.atWarn().setCause(failure).log("could not remove the standby image of a major upgrade"));
+    private final TaskRunner task = TaskRunner.of(Task.STANDBY_IMAGE, this::cleanUp);
 
     StandbyImageService(ClusterLog log, StatusBoard board, Optional<StandbyImage> image) {
         this.log = log;
@@ -52,11 +46,15 @@ public final class StandbyImageService extends StandbyImageServiceGrpc.StandbyIm
      * @param local empty on a witness
      */
     public static StandbyImageService start(
-            ClusterLog log, StatusBoard board, PeerChannels channels, Optional<StandbyUpgrade> local) {
+            Scheduler scheduler,
+            ClusterLog log,
+            StatusBoard board,
+            PeerChannels channels,
+            Optional<StandbyUpgrade> local) {
         StandbyImageService service = new StandbyImageService(log, board, local.map(StandbyUpgrade::ownImage));
         if (local.isPresent()) {
             local.get().fetchFrom(new PeerImageSource(log, channels));
-            service.task.start(CLEANUP_INTERVAL, CLEANUP_INTERVAL);
+            scheduler.start(service.task);
         }
         return service;
     }

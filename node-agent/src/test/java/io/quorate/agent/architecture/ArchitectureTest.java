@@ -5,6 +5,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyO
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
@@ -15,9 +16,15 @@ import io.quorate.agent.os.BootClock;
 import io.quorate.agent.os.BootId;
 import io.quorate.agent.os.DaemonThreads;
 import io.quorate.agent.os.ProcUptimeClock;
+import io.quorate.agent.os.Task;
+import io.quorate.agent.os.TaskRunner;
 import io.quorate.consensus.architecture.Purity;
 import java.nio.ByteOrder;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 @AnalyzeClasses(packages = "io.quorate.agent", importOptions = DoNotIncludeTests.class)
 class ArchitectureTest {
@@ -190,6 +197,69 @@ class ArchitectureTest {
                             "io.quorate.agent.recovery",
                             "io.quorate.agent.settings",
                             "io.quorate.agent.upgrade..")
-                    .and(not(belongToAnyOf(DaemonThreads.class, BootClock.class, BootId.class, ProcUptimeClock.class))))
+                    .and(not(belongToAnyOf(
+                            DaemonThreads.class,
+                            Task.class,
+                            TaskRunner.class,
+                            BootClock.class,
+                            BootId.class,
+                            ProcUptimeClock.class))))
             .because("unauthenticated clients can reach the HTTP port");
+
+    /** The classes that may keep time themselves. All other periodic work belongs in {@link Task}. */
+    private static final Set<String> OWN_TIMERS = Set.of(
+            // The scheduler, and the paths on which renewals and fencing depend.
+            "TaskRunner",
+            "DeadlineFence",
+            "ServerWatch",
+            "AgentLoop",
+            "LoopThreads",
+            "ProposalRouter",
+            // Timeouts and retries that end with one connection or request.
+            "Connections",
+            "HeldChecks",
+            "ApiProtocolNegotiator",
+            "DryRunRetry",
+            "MemberMove",
+            "MemberProbe",
+            "SwitchoverCalls",
+            "SwitchoverStream",
+            // Threads that end with one operation.
+            "RestorePacer",
+            "ArchiveCatchUp",
+            "LocalWalSteps",
+            "PromotionRun",
+            "ArchiveReader",
+            "CopiedWalFlush",
+            "StandbyClusterService",
+            // Queues that wait for a limited time only while they have an entry.
+            "ReplicatedJournal",
+            "RoleHook");
+
+    private static final Pattern TIMER = Pattern.compile(
+            "java\\.util\\.Timer\\..*|(java\\.util\\.concurrent|io\\.netty|io\\.grpc)\\..*([sS]chedule|delayedExecutor|Timer).*");
+    private static final Pattern THREAD = Pattern.compile(
+            ".*\\.((Thread|NamedPool|ThreadPoolExecutor)\\.<init>|(DaemonThreads|Executors)\\.\\w+|CompletableFuture\\.runAsync)\\(.*");
+    private static final Pattern SLEEP = Pattern.compile(
+            "java\\..*\\.((sleep|parkNanos|parkUntil|timedWait|awaitNanos)\\(|(wait|poll|tryAcquire|await)\\(long).*");
+
+    /** Finds the classes that use a timer, or that both create a thread and sleep. */
+    @ArchTest
+    static void periodic_work_has_no_private_timer(JavaClasses module) {
+        Set<String> timers = callers(module, THREAD);
+        timers.retainAll(callers(module, SLEEP));
+        timers.addAll(callers(module, TIMER));
+        assertThat(timers)
+                .as("classes with their own timer; add a row to Task instead")
+                .isSubsetOf(OWN_TIMERS);
+    }
+
+    private static Set<String> callers(JavaClasses module, Pattern target) {
+        return module.stream()
+                .filter(each -> each.getCodeUnitAccessesFromSelf().stream()
+                        .anyMatch(call ->
+                                target.matcher(call.getTarget().getFullName()).matches()))
+                .map(each -> each.getName().replaceAll(".*\\.|\\$.*", ""))
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
 }

@@ -108,9 +108,9 @@ class StopTimeMeasurementTest {
         GuardStopTime good = GuardStopTime.unmeasured(FLOOR).afterMeasurement(List.of(Duration.ofMillis(20)));
         GuardStopTime slow = GuardStopTime.unmeasured(FLOOR).afterMeasurement(List.of(Duration.ofMillis(400)));
 
-        assertThat(StopTimeWatch.pauseAfter(good)).isEqualTo(Duration.ofMinutes(10));
-        assertThat(StopTimeWatch.pauseAfter(slow)).isEqualTo(Duration.ofSeconds(10));
-        assertThat(StopTimeWatch.pauseAfter(good.afterFailure("no sleep"))).isEqualTo(Duration.ofSeconds(10));
+        assertThat(StopTimeWatch.isGood(good)).isTrue();
+        assertThat(StopTimeWatch.isGood(slow)).isFalse();
+        assertThat(StopTimeWatch.isGood(good.afterFailure("no sleep"))).isFalse();
     }
 
     private StopTimeMeasurement measurement(Path workDirectory) {

@@ -28,7 +28,7 @@ class SocketLinkTest {
 
     private void reconcile(Path directory) {
         try (SocketLink link = new SocketLink(socket, directory)) {
-            link.ensureLink();
+            link.task.runOnce();
         }
     }
 

@@ -4,6 +4,7 @@ import static io.quorate.consensus.model.ClusterStates.NODE_B;
 import static io.quorate.consensus.model.ClusterStates.NODE_C;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.os.Task;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.NodeId;
@@ -13,9 +14,18 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the restart order when all standbys need a restart. */
 class RestartTurnTest {
-    private static List<Boolean> threePolls(NodeId self, ClusterState state) {
+    private long nanos;
+
+    private long nextPoll() {
+        nanos += Task.PARAMETERS.shortPeriod.toNanos();
+        return nanos;
+    }
+
+    private List<Boolean> threePolls(NodeId self, ClusterState state) {
         RestartTurn turn = new RestartTurn(self);
-        return Stream.generate(() -> turn.isDue(state, true)).limit(3).toList();
+        return Stream.generate(() -> turn.isDue(state, true, nextPoll()))
+                .limit(3)
+                .toList();
     }
 
     @Test
@@ -38,8 +48,8 @@ class RestartTurnTest {
     void the_wait_is_reset_when_a_restart_is_no_longer_needed() {
         RestartTurn turn = new RestartTurn(NODE_C);
         Stream.of(true, true, false, true, true)
-                .forEach(isNeeded -> assertThat(turn.isDue(ClusterStates.healthy(), isNeeded))
+                .forEach(isNeeded -> assertThat(turn.isDue(ClusterStates.healthy(), isNeeded, nextPoll()))
                         .isFalse());
-        assertThat(turn.isDue(ClusterStates.healthy(), true)).isTrue();
+        assertThat(turn.isDue(ClusterStates.healthy(), true, nextPoll())).isTrue();
     }
 }

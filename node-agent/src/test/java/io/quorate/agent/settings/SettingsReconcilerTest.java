@@ -2,6 +2,7 @@ package io.quorate.agent.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.os.Scheduler;
 import io.quorate.agent.peer.ScriptedLog;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.TrySettingsReply;
@@ -18,7 +19,7 @@ class SettingsReconcilerTest {
     private static final int MANY = 1000;
 
     private final SettingsReconciler reconciler =
-            SettingsReconciler.start(new NodeId("node-a"), new ScriptedLog(), Optional.empty());
+            SettingsReconciler.start(new Scheduler(), new NodeId("node-a"), new ScriptedLog(), Optional.empty());
 
     private CompletableFuture<TrySettingsReply> ask() {
         return reconciler.validateLocally(TrySettingsRequest.getDefaultInstance());

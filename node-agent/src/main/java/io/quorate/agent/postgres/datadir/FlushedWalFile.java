@@ -2,8 +2,9 @@ package io.quorate.agent.postgres.datadir;
 
 import io.quorate.agent.observation.FlushedWal;
 import io.quorate.agent.os.DurableFiles;
-import io.quorate.agent.os.PeriodicTask;
 import io.quorate.agent.os.StateFile;
+import io.quorate.agent.os.Task;
+import io.quorate.agent.os.TaskRunner;
 import io.quorate.consensus.model.AcknowledgedWal;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Incarnation;
@@ -15,7 +16,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -27,25 +27,19 @@ import org.slf4j.LoggerFactory;
  */
 public final class FlushedWalFile implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FlushedWalFile.class);
-    private static final Duration INTERVAL = Duration.ofSeconds(1);
     private static final Pattern RECORD =
             Pattern.compile("(\\S+) system=(\\d+) timeline=(\\d+) lsn=(\\S+) primary=(true|false)"
                     + "(?: acknowledged=(\\d+):(\\S+) epoch=(\\d+) promotion=(-?\\d+) policy=(\\d+))?\n");
 
     private final Path file;
     private final DurableFiles writer;
-    private final PeriodicTask task;
-    private final AtomicBoolean isWriteDue = new AtomicBoolean();
+    private final TaskRunner task = TaskRunner.of(Task.FLUSHED_WAL, this::write);
     private volatile Optional<FlushedWal> latest = Optional.empty();
     private volatile Deadline nextWrite = Deadline.in(Duration.ZERO);
 
     FlushedWalFile(Path file, DurableFiles writer) {
         this.file = file;
         this.writer = writer;
-        this.task = PeriodicTask.of(
-                "flushed-wal",
-                this::write,
-                failure -> LOG.atWarn().log("could not write {}: {}", file, failure.toString()));
     }
 
     /** Reads the value of the previous agent. Without it, only the Raft log and the other nodes can reveal a loss. */
@@ -64,9 +58,7 @@ public final class FlushedWalFile implements AutoCloseable {
     /** Replaces the value without waiting for the disk. */
     public void record(FlushedWal flushed) {
         latest = Optional.of(flushed);
-        if (isWriteDue.compareAndSet(false, true)) {
-            task.runAfter(nextWrite.remaining());
-        }
+        task.runAfter(nextWrite.remaining());
     }
 
     /** Durably moves the position back, before the agent itself discards the WAL from {@code end} on. */
@@ -80,8 +72,7 @@ public final class FlushedWalFile implements AutoCloseable {
     }
 
     private synchronized void write() throws IOException {
-        nextWrite = Deadline.in(INTERVAL);
-        isWriteDue.set(false);
+        nextWrite = Deadline.in(Task.FLUSHED_WAL.shortPeriod);
         Optional<FlushedWal> value = latest;
         if (value.isPresent()) {
             FlushedWal flushed = value.get();

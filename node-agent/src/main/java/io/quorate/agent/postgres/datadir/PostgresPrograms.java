@@ -433,7 +433,7 @@ public final class PostgresPrograms {
         };
     }
 
-    private String binary(String tool) {
+    public String binary(String tool) {
         return directory().resolve(tool).toString();
     }
 }

@@ -42,6 +42,7 @@ public final class HealthProbe implements AutoCloseable {
     private long nextFileCheck;
     private List<HealthIssue> fileIssues = List.of();
     private long memberSegments;
+    private boolean hasAmpleSpace;
 
     public HealthProbe(ServerContext context, KnownDamage damage, LongSupplier nanoTime) {
         this.damage = damage;
@@ -60,6 +61,11 @@ public final class HealthProbe implements AutoCloseable {
     /** Returns true if a session is open, so that the next run needs no new backend. */
     public boolean hasSession() {
         return kept.isPresent();
+    }
+
+    /** Returns true if the last run has succeeded, and has found neither a lasting wait nor a volume that could soon be full. */
+    public boolean isIdle() {
+        return hasSession() && hasAmpleSpace && !replication.hasLastingWait();
     }
 
     public HealthReport run() throws IOException, SQLException {
@@ -115,7 +121,8 @@ public final class HealthProbe implements AutoCloseable {
             checkFiles(session, server);
         }
         issues.addAll(fileIssues);
-        issues.addAll(new VolumeCheck(context).full());
+        hasAmpleSpace = new VolumeCheck(context).hasAmpleSpace();
+        issues.addAll(hasAmpleSpace ? List.of() : new VolumeCheck(context).full());
         return WraparoundCheck.run(session, isInRecovery, memberSegments).and(issues);
     }
 

@@ -49,6 +49,10 @@ final class ReplicationCheck {
         return isInRecovery ? replay(session) : commits(session);
     }
 
+    boolean hasLastingWait() {
+        return firstSeen.values().stream().anyMatch(since -> nanoTime.getAsLong() - since > LONGEST_COMMIT.toNanos());
+    }
+
     private Optional<HealthIssue> commits(ServerSession session) throws SQLException {
         List<String> waiting = session.rows(WAITING_COMMITS).stream()
                 .map(row -> new Row(row).text(0))

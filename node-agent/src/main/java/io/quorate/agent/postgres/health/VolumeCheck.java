@@ -22,6 +22,8 @@ final class VolumeCheck {
      */
     private static final long FULL = 16L << 20;
 
+    private static final long AMPLE = 4L << 30;
+
     /**
      * The name of the test file. pg_basebackup, pg_rewind, pg_checksums and pgBackRest skip names that start with
      * {@code pgsql_tmp}.
@@ -51,6 +53,10 @@ final class VolumeCheck {
             }
         }
         return issues;
+    }
+
+    boolean hasAmpleSpace() throws IOException {
+        return volumes(new HashSet<>()).stream().allMatch(volume -> volume.freeBytes() >= AMPLE);
     }
 
     List<HealthIssue> full() throws IOException {

@@ -27,6 +27,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class ServerHealth implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServerHealth.class);
+
+    /** The minimum time between two probes, so that a burst of events does not slow down a change of the primary. */
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
     /** The probe interval while each probe costs a new backend, or leaves a rejection in the server log. */
@@ -41,7 +43,6 @@ public final class ServerHealth implements AutoCloseable {
     private volatile Optional<String> serverRun = Optional.empty();
     private HealthProbe probe;
     private long nextProbe;
-    private long nextSpaceCheck;
     private volatile Result latest;
     private volatile List<HealthIssue> lowSpace = List.of();
     private volatile List<HealthIssue> damaged = List.of();
@@ -55,7 +56,6 @@ public final class ServerHealth implements AutoCloseable {
         this.probe = new HealthProbe(context, damage, nanoTime);
         long now = nanoTime.getAsLong();
         this.nextProbe = now;
-        this.nextSpaceCheck = now;
         this.latest = new Result(HealthReport.UNCHECKED, now, NO_ANSWER);
     }
 
@@ -98,12 +98,9 @@ public final class ServerHealth implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns how long polling may pause while the probe has a session, because the next probe then also notices a
-     * restart of the server. Must be called by the polling thread.
-     */
-    public Optional<Duration> untilNextProbe() {
-        return probe.hasSession() ? Optional.of(Duration.ofNanos(nextProbe - nanoTime.getAsLong())) : Optional.empty();
+    /** Returns true if nothing needs to be followed closely. Must be called by the polling thread. */
+    public boolean isIdle() {
+        return probe.isIdle() && report().issues().isEmpty();
     }
 
     /**
@@ -151,10 +148,6 @@ public final class ServerHealth implements AutoCloseable {
     }
 
     private void checkSpace() {
-        if (nanoTime.getAsLong() - nextSpaceCheck < 0) {
-            return;
-        }
-        nextSpaceCheck = nanoTime.getAsLong() + INTERVAL.toNanos();
         try {
             lowSpace = HealthProbe.lowSpace(context);
         } catch (IOException | RuntimeException e) {

@@ -3,7 +3,8 @@ package io.quorate.agent.postgres.monitor;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.os.DaemonThreads;
-import io.quorate.agent.os.PeriodicTask;
+import io.quorate.agent.os.Task;
+import io.quorate.agent.os.TaskRunner;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.ServerLog;
@@ -39,12 +40,11 @@ public final class ServerObserver implements AutoCloseable {
      */
     private static final Duration FIRST_LIMIT = Duration.ofSeconds(5);
 
-    private static final Duration LOG_CHECK = Duration.ofSeconds(5);
     private static final Duration RETAINED_DATA_CHECK = Duration.ofSeconds(10);
 
     private final ServerObservationReader look;
     private final RecoveryWatch recovery;
-    private final PeriodicTask logMaintenance;
+    private final TaskRunner logMaintenance;
     private final RetainedDataReport retainedData;
     private final StreamingErrorReporter streamingError;
     private final AtomicBoolean isLogMaintained = new AtomicBoolean();
@@ -59,10 +59,7 @@ public final class ServerObserver implements AutoCloseable {
         ServerLog serverLog = new ServerLog(context.files(), context.settings().log());
         ServerOutput output =
                 new ServerOutput(context.files(), context.settings().log());
-        this.logMaintenance = PeriodicTask.of(
-                "server-log",
-                () -> output.maintain(context.problems()),
-                failure -> LOG.atWarn().setCause(failure).log("could not check the server log"));
+        this.logMaintenance = TaskRunner.of(Task.SERVER_LOG, () -> output.maintain(context.problems()));
         this.retainedData = RetainedDataReport.of(context);
         this.streamingError =
                 new StreamingErrorReporter(serverLog, context.problems(), StreamingErrorReporter.INTERVAL);
@@ -115,7 +112,7 @@ public final class ServerObserver implements AutoCloseable {
     private ServerObservation takeObservation() throws IOException, InterruptedException {
         if (!isLogMaintained.getAndSet(true)) {
             // A rotation copies the whole file, which must neither delay nor fail an observation.
-            logMaintenance.start(Duration.ZERO, LOG_CHECK);
+            logMaintenance.start();
         }
         if (nextRetainedDataCheck.hasPassed()) {
             nextRetainedDataCheck = Deadline.in(RETAINED_DATA_CHECK);

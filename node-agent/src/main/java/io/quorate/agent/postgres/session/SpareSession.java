@@ -18,7 +18,7 @@ final class SpareSession {
     private static final Duration BORROW_TIMEOUT = Duration.ofSeconds(2);
 
     /** The age at which the session is replaced, so that it picks up the current settings. */
-    private static final Duration LIFETIME = Duration.ofSeconds(30);
+    private static final Duration LIFETIME = Duration.ofMinutes(10);
 
     private final boolean acceptsSql;
     private final BlockingQueue<ServerSession> idle = new ArrayBlockingQueue<>(1);

@@ -32,7 +32,7 @@ class PageSamplerTest {
         model = PageModels.of(model.state(), nodes);
         pass(2_000);
         model = PageModels.healthy();
-        pass(5_800);
+        pass(5_500);
         model = PageModels.of(ClusterStates.expired(), PageModels.nodes().subList(1, 3));
         pass(5_000);
 
@@ -44,8 +44,8 @@ class PageSamplerTest {
     @Test
     void a_pause_of_the_agent_is_recorded_in_the_interval_in_which_it_ended() {
         pass(1_000);
-        uptime += 25_200;
-        sampler.onTick(1_000);
+        uptime += 25_500;
+        sampler.onTick();
 
         assertThat(series("pause_ms")).containsExactly(0L, -1L, 25_000L);
     }
@@ -109,8 +109,8 @@ class PageSamplerTest {
 
     private void pass(long millis) {
         for (long end = uptime + millis; uptime < end; ) {
-            uptime += 200;
-            sampler.onTick(uptime - 200);
+            uptime += 500;
+            sampler.onTick();
         }
     }
 

@@ -81,12 +81,10 @@ class ServerHealthIT {
     }
 
     @Test
-    void polling_pauses_until_the_next_probe_only_while_the_probe_has_a_session() {
-        assertThat(health.untilNextProbe()).contains(Duration.ofSeconds(1));
-
+    void a_server_that_cannot_be_probed_is_not_idle() {
         health.poll(false);
 
-        assertThat(health.untilNextProbe()).isEmpty();
+        assertThat(health.isIdle()).isFalse();
     }
 
     private void watch(TestServer node) {
