@@ -7,8 +7,10 @@ import io.quorate.agent.decision.Wording;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.LeaseReport;
 import io.quorate.agent.observation.NodeStatus;
+import io.quorate.consensus.model.Lease;
 import java.util.Arrays;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
@@ -50,6 +52,7 @@ final class LastHour {
 
     private final Map<Series, long[]> valuesBySeries = new EnumMap<>(Series.class);
     private long step;
+    private List<?> phaseInputs = List.of();
 
     LastHour() {
         for (Series series : Series.values()) {
@@ -59,9 +62,20 @@ final class LastHour {
         }
     }
 
-    void record(long uptime, PageModel model) {
+    synchronized void record(long uptime, PageModel model) {
         ClusterView view = model.view();
-        record(uptime, Series.WRITES, phase(model).severity);
+        // The phase is expensive, so it is computed once per interval and after a change.
+        List<?> inputs = List.of(
+                uptime / STEP_MS,
+                model.isConnected(),
+                model.unreachable(),
+                view.state().pause(),
+                view.state().lease().map(Lease::isSuspected),
+                view.holder().flatMap(view::fresh).map(own -> List.of(own.acceptsWrites(), own.problems())));
+        if (!inputs.equals(phaseInputs)) {
+            phaseInputs = inputs;
+            record(uptime, Series.WRITES, phase(model).severity);
+        }
         view.state()
                 .members()
                 .keySet()
