@@ -34,7 +34,7 @@ public enum Task {
     LOAD("load-watch", 1, 4, WARN, "check the protection from PostgreSQL's load"),
 
     HEALTH("health-monitor", 1, 10, ERROR, "check the server's health", START, SETTINGS, STATUS, SERVER_EDIT),
-    REPAIR("upkeep", 5, 30, WARN, "check and repair the PostgreSQL server", START, SERVER_EDIT),
+    REPAIR("upkeep", 5, 45, WARN, "check and repair the PostgreSQL server", START, SERVER_EDIT),
     PARAMETERS("settings", 5, 120, WARN, "apply the cluster-wide settings", START, SETTINGS),
     ARCHIVE("archive", 0.25, 1, WARN, "reconcile the WAL archive"),
     BACKUPS("backup-schedule", 5, 15, INFO, "check the backup schedule", SETTINGS),

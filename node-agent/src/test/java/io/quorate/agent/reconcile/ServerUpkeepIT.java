@@ -70,6 +70,18 @@ class ServerUpkeepIT {
     }
 
     @Test
+    void the_fingerprint_changes_with_a_parameter_or_a_role() throws Exception {
+        assertThat(reconcile()).isEmpty();
+        servers.await(() -> upkeep.fingerprint(LIMIT).equals(upkeep.fingerprint(LIMIT)), () -> "a stable fingerprint");
+        for (String edit :
+                List.of("ALTER SYSTEM SET fsync = off", "CREATE ROLE r", "ALTER ROLE r SET work_mem = 999")) {
+            List<?> before = upkeep.fingerprint(LIMIT);
+            a.execute(edit);
+            assertThat(upkeep.fingerprint(LIMIT)).as(edit).isNotEqualTo(before);
+        }
+    }
+
+    @Test
     void an_unchanged_database_is_left_alone_and_an_edit_without_effect_is_reported() throws Exception {
         assertThat(reconcile()).isEmpty();
         assertThat(a.server().problems()).isEmpty();
