@@ -1,6 +1,7 @@
 package io.quorate.agent.adoption;
 
 import io.quorate.agent.observation.AdoptionObstacle;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.os.StateFile;
 import io.quorate.agent.postgres.config.OriginalConfiguration;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -148,7 +149,7 @@ public final class AdoptedServer {
 
     private void storeNames(Path file, Stream<String> slots) throws IOException {
         String names = slots.map(slot -> slot + "\n").collect(Collectors.joining());
-        if (names.equals(Files.exists(file) ? Files.readString(file) : "")) {
+        if (names.equals(Files.exists(file) ? SmallFiles.readString(file) : "")) {
             return;
         }
         if (names.isEmpty()) {
@@ -219,7 +220,7 @@ public final class AdoptedServer {
         List<PermanentSlot> slots = new ArrayList<>(clusterWide.slots());
         try (ServerSession session = context.sessions().open(Deadline.in(limit))) {
             for (List<Optional<String>> row :
-                    session.rows(SLOTS, Files.readString(names).strip().replace('\n', ' '))) {
+                    session.rows(SLOTS, SmallFiles.readString(names).strip().replace('\n', ' '))) {
                 PermanentSlot slot = new PermanentSlot(
                         row.get(0).orElse(""), row.get(1).orElse(""), row.get(2).orElse(""));
                 if (slots.stream().noneMatch(other -> other.name().equals(slot.name()))) {
@@ -243,7 +244,7 @@ public final class AdoptedServer {
     private static List<String> notPermanent(Path names, PostgresSettings clusterWide) throws IOException {
         List<String> kept =
                 clusterWide.slots().stream().map(PermanentSlot::name).toList();
-        return Files.readString(names)
+        return SmallFiles.readString(names)
                 .lines()
                 .filter(name -> !name.isBlank() && !kept.contains(name))
                 .toList();

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.StartOptions;
 import io.quorate.agent.postgres.slots.SlotFiles;
@@ -153,7 +154,7 @@ final class SlotPlan {
             return Optional.empty();
         }
         try {
-            return Optional.of(new ObjectMapper().readTree(Files.readAllBytes(file)))
+            return Optional.of(new ObjectMapper().readTree(SmallFiles.readAllBytes(file)))
                     .filter(JsonNode::isObject)
                     .filter(root -> root.path("postgresql").path("use_slots").asBoolean(true));
         } catch (JsonProcessingException damaged) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.SecretFiles;
 import io.quorate.agent.config.SharedSettings;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.IdentityException;
 import io.quorate.agent.pki.JoinToken;
@@ -17,7 +18,6 @@ import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.Equipment;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -119,7 +119,7 @@ public final class JoinProvisioner {
         names.addAll(List.of(CertificateAuthority.CERTIFICATES, CertificateAuthority.KEY));
         for (String name : names) {
             try {
-                equipment.putSecrets(name, ByteString.copyFrom(Files.readAllBytes(secrets.resolve(name))));
+                equipment.putSecrets(name, ByteString.copyFrom(SmallFiles.readAllBytes(secrets.resolve(name))));
             } catch (IOException e) {
                 throw lacking("could not read file \"" + secrets.resolve(name) + "\": "
                         + e.getClass().getSimpleName());

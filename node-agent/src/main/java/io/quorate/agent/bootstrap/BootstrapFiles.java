@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.quorate.agent.config.Address;
 import io.quorate.agent.os.DamagedFileException;
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.os.StateFile;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
@@ -70,7 +71,7 @@ final class BootstrapFiles {
         if (Files.notExists(marker)) {
             return false;
         }
-        byte[] content = Files.readAllBytes(marker);
+        byte[] content = SmallFiles.readAllBytes(marker);
         try {
             return !parse(UTF_8.newDecoder().decode(ByteBuffer.wrap(content)).toString())
                     .voterTokens()

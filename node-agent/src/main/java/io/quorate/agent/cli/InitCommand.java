@@ -11,6 +11,7 @@ import io.quorate.agent.config.ConfigException;
 import io.quorate.agent.config.NodeFile;
 import io.quorate.agent.config.SecretFiles;
 import io.quorate.agent.config.StartChecks;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.IdentityException;
 import io.quorate.agent.pki.JoinToken;
@@ -260,7 +261,10 @@ final class InitCommand implements Callable<Integer> {
         Path file = node.directories().secrets().resolve("replication.password");
         if (refusals.isEmpty()
                 && !(Files.exists(file)
-                        && Files.readString(file).replace("\uFEFF", "").strip().equals(password))) {
+                        && SmallFiles.readString(file)
+                                .replace("\uFEFF", "")
+                                .strip()
+                                .equals(password))) {
             String unused = NewSecrets.in(node.directories().secrets(), "--secrets")
                     .store("replication.password", password.getBytes(StandardCharsets.UTF_8));
         }

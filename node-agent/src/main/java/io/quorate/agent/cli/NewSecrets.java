@@ -2,6 +2,7 @@ package io.quorate.agent.cli;
 
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.RawText;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.pki.CertificateAuthority;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -122,7 +123,7 @@ final class NewSecrets {
      * @throws RefusedException if the file has different content
      */
     static void requireSame(Path file, byte[] content) throws IOException, RefusedException {
-        if (Files.exists(file) && !Arrays.equals(Files.readAllBytes(file), content)) {
+        if (Files.exists(file) && !Arrays.equals(SmallFiles.readAllBytes(file), content)) {
             throw new RefusedException("file \"" + file
                     + "\" already exists and differs from the cluster's secret: move it to another directory");
         }

@@ -6,6 +6,7 @@ import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.ConfigException;
 import io.quorate.agent.config.LoadedConfig;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.pki.IdentityException;
 import io.quorate.agent.recovery.RecoveryOrder;
 import io.quorate.agent.recovery.RecoveryOrders;
@@ -18,7 +19,6 @@ import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.MalformedInputException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -243,7 +243,7 @@ final class RecoverQuorumCommand implements Callable<Integer> {
                     : work.create(lost, nodes("--damaged", damaged), hosts, "quorate-agent recover-quorum");
         }
         try {
-            return RecoveryOrder.parse(Files.readString(source.order));
+            return RecoveryOrder.parse(SmallFiles.readString(source.order));
         } catch (MalformedInputException e) {
             throw new RecoveryRefusal("--order: \"" + source.order + "\" is not a text file");
         } catch (IOException e) {

@@ -1,5 +1,6 @@
 package io.quorate.agent.config;
 
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.format.MajorVersions;
 import java.io.File;
 import java.io.IOException;
@@ -115,7 +116,7 @@ public final class PostgresBinaries {
      */
     static Optional<String> versionOf(Path data) {
         try {
-            return Optional.of(Files.readString(data.resolve("PG_VERSION")).strip());
+            return Optional.of(SmallFiles.readString(data.resolve("PG_VERSION")).strip());
         } catch (IOException e) {
             return Optional.empty();
         }

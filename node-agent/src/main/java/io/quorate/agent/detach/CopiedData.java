@@ -4,6 +4,7 @@ import io.quorate.agent.fencing.StandingFence;
 import io.quorate.agent.os.DataDirectoryProcesses;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileOwner;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.config.DataDirectoryRules;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
@@ -128,8 +129,8 @@ public final class CopiedData {
 
     private Optional<Path> state() throws IOException {
         Path options = copy.resolve(START_OPTIONS);
-        Matcher config =
-                CONFIG.matcher(Files.exists(options) ? Files.readString(options, StandardCharsets.ISO_8859_1) : "");
+        Matcher config = CONFIG.matcher(
+                Files.exists(options) ? SmallFiles.readString(options, StandardCharsets.ISO_8859_1) : "");
         return config.find() ? Optional.ofNullable(Path.of(config.group(1)).getParent()) : Optional.empty();
     }
 

@@ -2,6 +2,7 @@ package io.quorate.agent.detach;
 
 import io.quorate.agent.os.FileTree;
 import io.quorate.agent.os.RawText;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import java.io.IOException;
@@ -61,7 +62,7 @@ final class DetachChanges {
     private Path save(String name) throws IOException {
         Path file = context.files().data().resolve(name);
         if (DataDirectoryProbe.exists(file)) {
-            context.writer().write(file(name + PREVIOUS), Files.readAllBytes(file));
+            context.writer().write(file(name + PREVIOUS), SmallFiles.readAllBytes(file));
         } else {
             context.writer().write(file(name + ABSENT), "");
         }
@@ -77,7 +78,7 @@ final class DetachChanges {
             for (Path entry : entries) {
                 String name = String.valueOf(entry.getFileName());
                 if (name.endsWith(PREVIOUS)) {
-                    context.writer().write(original(name, PREVIOUS), Files.readAllBytes(entry));
+                    context.writer().write(original(name, PREVIOUS), SmallFiles.readAllBytes(entry));
                     applyGroupAccess(original(name, PREVIOUS));
                 } else if (name.endsWith(ABSENT)) {
                     context.writer().delete(original(name, ABSENT));
@@ -103,7 +104,7 @@ final class DetachChanges {
 
     /** Returns the report of the last detach, or no lines if there was none or an earlier version performed it. */
     List<String> savedReport() throws IOException {
-        return DataDirectoryProbe.exists(report()) ? Files.readAllLines(report()) : List.of();
+        return DataDirectoryProbe.exists(report()) ? SmallFiles.readAllLines(report()) : List.of();
     }
 
     private Path report() {

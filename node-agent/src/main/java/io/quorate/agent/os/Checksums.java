@@ -112,7 +112,7 @@ public final class Checksums {
     }
 
     private static void repair(Path file) throws IOException {
-        byte[] content = Files.readAllBytes(file);
+        byte[] content = SmallFiles.readAllBytes(file);
         byte[] attribute = get(file, ATTRIBUTE);
         recordExistence(file);
         Optional<byte[]> copy = copyIn(attribute, file);
@@ -139,7 +139,7 @@ public final class Checksums {
         // Another thread may replace the file between the two reads, so only a repeated mismatch shows damage.
         byte[] attribute = new byte[0];
         for (int attempt = 0; attempt < 3; attempt++) {
-            byte[] content = Files.readAllBytes(file);
+            byte[] content = SmallFiles.readAllBytes(file);
             attribute = get(file, ATTRIBUTE);
             if (attribute.length == 0 || matches(attribute, content)) {
                 return Optional.of(content);

@@ -132,7 +132,9 @@ public final class DurableFiles {
 
     private static boolean hasContent(Path file, byte[] content) throws IOException {
         // Compare bytes, because the file may not be valid text after a power failure.
-        return Files.exists(file) && Arrays.equals(Files.readAllBytes(file), content);
+        return Files.exists(file)
+                && Files.size(file) == content.length
+                && Arrays.equals(Files.readAllBytes(file), content);
     }
 
     /** Creates the directory and any missing parent directories. */

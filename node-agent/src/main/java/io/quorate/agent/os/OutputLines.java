@@ -1,14 +1,22 @@
 package io.quorate.agent.os;
 
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Splits a program's output into lines. Each line is passed on without its terminator, and overlong lines are
  * truncated.
  */
-final class OutputLines {
+public final class OutputLines {
     private static final int MAX_LINE_BYTES = 16 * 1024;
 
     private final Consumer<String> reader;
@@ -18,6 +26,31 @@ final class OutputLines {
 
     OutputLines(Consumer<String> reader) {
         this.reader = reader;
+    }
+
+    /** Passes each line of a file that a program has written to the reader. The file may have any size. */
+    public static void read(Path file, Consumer<String> reader) throws IOException {
+        OutputLines lines = new OutputLines(reader);
+        byte[] buffer = new byte[MAX_LINE_BYTES];
+        try (InputStream stream = Files.newInputStream(file)) {
+            for (int count = stream.read(buffer); count >= 0; count = stream.read(buffer)) {
+                lines.add(buffer, count);
+            }
+        }
+        if (lines.length > 0) {
+            lines.emitLine();
+        }
+    }
+
+    /** Returns the last line of the file that satisfies the condition. */
+    public static Optional<String> last(Path file, Predicate<String> condition) throws IOException {
+        AtomicReference<Optional<String>> last = new AtomicReference<>(Optional.empty());
+        read(file, line -> {
+            if (condition.test(line)) {
+                last.set(Optional.of(line));
+            }
+        });
+        return Objects.requireNonNull(last.get());
     }
 
     void add(byte[] bytes, int count) {

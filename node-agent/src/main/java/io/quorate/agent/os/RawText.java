@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Optional;
@@ -22,7 +21,7 @@ public final class RawText {
 
     /** Reads the file as a raw string, with one character per byte. */
     public static String read(Path file) throws IOException {
-        return new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1);
+        return new String(SmallFiles.readAllBytes(file), StandardCharsets.ISO_8859_1);
     }
 
     /** Converts a raw string back to the bytes that it represents. */

@@ -1,6 +1,7 @@
 package io.quorate.agent.transport;
 
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.consensus.model.AccessState;
 import io.quorate.consensus.model.ClientCertificate;
 import io.quorate.consensus.model.Revocation;
@@ -60,7 +61,7 @@ public final class ClientAccess {
         try {
             if (Files.exists(file)) {
                 access.isComplete = true;
-                Files.readAllLines(file, StandardCharsets.ISO_8859_1).forEach(line -> access.load(file, line));
+                SmallFiles.readAllLines(file, StandardCharsets.ISO_8859_1).forEach(line -> access.load(file, line));
             }
         } catch (IOException e) {
             access.isComplete = false;

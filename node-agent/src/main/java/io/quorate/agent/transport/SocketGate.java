@@ -8,6 +8,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.pki.Caller;
 import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.ClientCertificateFile;
@@ -93,7 +94,7 @@ public final class SocketGate implements ServerInterceptor {
      * have put there, because only {@link CallerGate} tracks the use and the revocation of such certificates.
      */
     private Optional<Caller> operator() throws IOException, IdentityException {
-        X509Certificate certificate = ClientCertificateFile.certificateOf(Files.readString(file));
+        X509Certificate certificate = ClientCertificateFile.certificateOf(SmallFiles.readString(file));
         CertificateAuthority authority = trust.authority();
         Verified current = verified.filter(known -> known.certificate().equals(certificate)
                         && known.authority().equals(authority))

@@ -2,6 +2,7 @@ package io.quorate.agent.upgrade;
 
 import io.quorate.agent.backup.model.RecoveryResult;
 import io.quorate.agent.fencing.StandingFence;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -108,7 +109,7 @@ public abstract class ReplacementRun {
             return Optional.empty();
         }
         Path kept = context.files().state().resolve(EXTENSIONS);
-        context.writer().write(kept, Files.readAllBytes(written));
+        context.writer().write(kept, SmallFiles.readAllBytes(written));
         context.writer().delete(written);
         return Optional.of(kept);
     }

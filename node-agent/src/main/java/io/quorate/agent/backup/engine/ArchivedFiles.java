@@ -3,6 +3,7 @@ package io.quorate.agent.backup.engine;
 import io.quorate.agent.backup.model.BackupPlan;
 import io.quorate.agent.os.FileTree;
 import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -195,7 +196,7 @@ final class ArchivedFiles implements AutoCloseable {
             context.writer()
                     .writeForThisRun(
                             empty.control(),
-                            NewIdentity.withSystemIdentifier(Files.readAllBytes(empty.control()), system));
+                            NewIdentity.withSystemIdentifier(SmallFiles.readAllBytes(empty.control()), system));
         }
         return empty.data();
     }

@@ -1,7 +1,7 @@
 package io.quorate.agent.backup.engine;
 
+import io.quorate.agent.os.OutputLines;
 import io.quorate.agent.os.ProgramRun;
-import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -121,7 +121,9 @@ final class DumpWriter {
                         "--database=" + database.get(0).orElseThrow(),
                         "--encoding=" + database.get(1).orElseThrow()));
         // pg_dumpall does not check its writes, and exits with 0 on a full disk.
-        if (failure.isEmpty() && !RawText.read(unfinished()).contains(END_OF_GLOBALS)) {
+        if (failure.isEmpty()
+                && OutputLines.last(unfinished(), line -> line.contains(END_OF_GLOBALS))
+                        .isEmpty()) {
             failure = Optional.of("pg_dumpall wrote an incomplete file; check the free space in " + directory);
         }
         return finish(failure, GLOBALS);

@@ -1,6 +1,7 @@
 package io.quorate.agent.backup.engine;
 
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.PostgresPrograms;
@@ -39,7 +40,7 @@ final class NewIdentity {
      */
     long assignTo(ServerFiles files, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         long system = random();
-        writer.write(files.control(), withSystemIdentifier(Files.readAllBytes(files.control()), system));
+        writer.write(files.control(), withSystemIdentifier(SmallFiles.readAllBytes(files.control()), system));
         String unused =
                 programs.output("pg_resetwal", List.of("-D", files.data().toString()), deadline);
         try (DirectoryStream<Path> histories = Files.newDirectoryStream(files.wal(), "*" + TimelineHistory.SUFFIX)) {

@@ -3,6 +3,7 @@ package io.quorate.agent.backup.engine;
 import io.quorate.agent.backup.model.BackupPlan;
 import io.quorate.agent.backup.model.StanzaMissing;
 import io.quorate.agent.backup.model.StoredBackup;
+import io.quorate.agent.os.OutputLines;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.config.RepositoryTimeout;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -14,7 +15,6 @@ import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.consensus.model.Member;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +34,6 @@ import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Takes, expires and restores backups with pgBackRest. Its own configuration file on this host also applies, for
@@ -213,16 +212,14 @@ public final class PgBackRest {
                 "repo-get",
                 List.of(manifestOf(restored)),
                 manifest -> {
-                    try (Stream<String> lines = Files.lines(manifest, StandardCharsets.ISO_8859_1)) {
-                        lines.forEach(line -> {
-                            String file = line.split("=", 2)[0].replaceFirst("^pg_data/", "");
-                            Matcher reference = MANIFEST_REFERENCE.matcher(line);
-                            if (files.contains(file) && reference.find()) {
-                                byHolder.computeIfAbsent(reference.group(1), label -> new ArrayList<>())
-                                        .add(file);
-                            }
-                        });
-                    }
+                    OutputLines.read(manifest, line -> {
+                        String file = line.split("=", 2)[0].replaceFirst("^pg_data/", "");
+                        Matcher reference = MANIFEST_REFERENCE.matcher(line);
+                        if (files.contains(file) && reference.find()) {
+                            byHolder.computeIfAbsent(reference.group(1), label -> new ArrayList<>())
+                                    .add(file);
+                        }
+                    });
                     return manifest;
                 },
                 deadline);
@@ -238,11 +235,8 @@ public final class PgBackRest {
         return query(
                 "repo-get",
                 List.of(manifestOf(backup)),
-                manifest -> {
-                    try (Stream<String> lines = Files.lines(manifest, StandardCharsets.ISO_8859_1)) {
-                        return lines.anyMatch(line -> line.startsWith("pg_data/standby.signal="));
-                    }
-                },
+                manifest -> OutputLines.last(manifest, line -> line.startsWith("pg_data/standby.signal="))
+                        .isPresent(),
                 deadline);
     }
 

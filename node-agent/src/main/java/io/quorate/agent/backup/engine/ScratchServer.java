@@ -3,11 +3,13 @@ package io.quorate.agent.backup.engine;
 import io.quorate.agent.fencing.StartLock;
 import io.quorate.agent.os.DataDirectoryProcesses;
 import io.quorate.agent.os.FileTree;
+import io.quorate.agent.os.OutputLines;
 import io.quorate.agent.os.ProcessStatus;
 import io.quorate.agent.os.ProcessWork;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.os.ServerProcesses;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.InitdbConfig;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ConfigText;
@@ -21,7 +23,6 @@ import io.quorate.agent.postgres.format.ControlData;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.agent.postgres.wal.WalSegments;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -325,12 +326,10 @@ final class ScratchServer {
 
     /** Returns the first group of the last match in the server log. */
     Optional<String> lastInLog(Pattern wanted) throws IOException {
-        try (Stream<String> lines = Files.lines(log(), StandardCharsets.ISO_8859_1)) {
-            return lines.map(wanted::matcher)
-                    .filter(Matcher::find)
-                    .map(found -> RawText.readable(found.group(1)))
-                    .reduce((earlier, later) -> later);
-        }
+        return OutputLines.last(log(), wanted.asPredicate())
+                .map(wanted::matcher)
+                .filter(Matcher::find)
+                .map(found -> found.group(1));
     }
 
     private Path log() {
@@ -377,7 +376,8 @@ final class ScratchServer {
 
     /** Returns the query results of the last script. */
     String scriptOutput() throws IOException {
-        return RawText.readable(Files.readAllBytes(work.resolve(SCRIPT_OUTPUT))).strip();
+        return RawText.readable(SmallFiles.readAllBytes(work.resolve(SCRIPT_OUTPUT)))
+                .strip();
     }
 
     /** Returns true if a temporary server of this kind runs in the directory, even one that an earlier agent started. */

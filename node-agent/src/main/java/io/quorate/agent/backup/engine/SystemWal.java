@@ -1,6 +1,7 @@
 package io.quorate.agent.backup.engine;
 
 import io.quorate.agent.backup.model.Lineage;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.format.WalPage;
 import io.quorate.agent.postgres.format.WalReader;
@@ -14,7 +15,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -62,7 +62,7 @@ final class SystemWal implements AutoCloseable {
 
     /** Returns the content of one of {@link #histories}, byte for byte. */
     String history(Timeline timeline) throws IOException, OperationFailed, InterruptedException {
-        return Files.readString(files.get(TimelineHistory.fileName(timeline)), StandardCharsets.ISO_8859_1);
+        return SmallFiles.readString(files.get(TimelineHistory.fileName(timeline)), StandardCharsets.ISO_8859_1);
     }
 
     /**

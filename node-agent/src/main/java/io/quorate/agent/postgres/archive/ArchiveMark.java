@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.archive;
 
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.os.StateFile;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
@@ -71,7 +72,8 @@ final class ArchiveMark {
         Optional<String> system = system();
         return system.isPresent()
                 && !Files.notExists(systemFile)
-                && !Files.readString(systemFile, StandardCharsets.ISO_8859_1).equals(system.get());
+                && !SmallFiles.readString(systemFile, StandardCharsets.ISO_8859_1)
+                        .equals(system.get());
     }
 
     private Optional<String> system() {

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.archive;
 
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.format.ControlFile;
 import io.quorate.agent.postgres.wal.TimelineHistory;
@@ -52,7 +53,7 @@ public final class FinalArchiveMark {
                 && Files.notExists(context.files().data().resolve("backup_label"))
                 && Files.exists(context.files().control())
                 && ControlFile.lastRanAsPrimary(
-                        Files.readAllBytes(context.files().control()))
+                        SmallFiles.readAllBytes(context.files().control()))
                 && context.history().newest().map(TimelineHistory::timeline).equals(Optional.of(position.timeline()));
     }
 }

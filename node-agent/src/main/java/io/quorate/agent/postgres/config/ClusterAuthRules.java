@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.config;
 
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.consensus.model.PostgresSettings;
@@ -160,7 +161,7 @@ public final class ClusterAuthRules {
     }
 
     private static String read(Path file) throws IOException {
-        return Files.exists(file) ? Files.readString(file) : "";
+        return Files.exists(file) ? SmallFiles.readString(file) : "";
     }
 
     private static String text(List<String> lines) {

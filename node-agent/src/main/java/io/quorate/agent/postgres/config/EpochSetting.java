@@ -1,10 +1,10 @@
 package io.quorate.agent.postgres.config;
 
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.consensus.model.Epoch;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -32,7 +32,7 @@ public final class EpochSetting {
      */
     public static Epoch lastIn(Path file) throws IOException {
         try {
-            Matcher matcher = FORM.matcher(new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1));
+            Matcher matcher = FORM.matcher(new String(SmallFiles.readAllBytes(file), StandardCharsets.ISO_8859_1));
             return matcher.matches() ? of(Optional.of(matcher.group(1))) : Epoch.NONE;
         } catch (NoSuchFileException beforeTheFirst) {
             return Epoch.NONE;

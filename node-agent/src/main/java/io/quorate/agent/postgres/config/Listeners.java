@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.config;
 
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -164,7 +165,7 @@ public final class Listeners {
 
     private String read() throws IOException {
         Path file = context.files().listeners();
-        return Files.exists(file) ? new String(Files.readAllBytes(file), StandardCharsets.UTF_8) : "";
+        return Files.exists(file) ? new String(SmallFiles.readAllBytes(file), StandardCharsets.UTF_8) : "";
     }
 
     /** Reports the omissions. They are only notes if nodes share a port, because only one of them can have a socket. */

@@ -5,6 +5,7 @@ import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.LockFile;
 import io.quorate.agent.os.ProcessStatus;
 import io.quorate.agent.os.RawText;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.datadir.ConfigText;
@@ -182,7 +183,10 @@ public final class LiveSettings {
     public synchronized boolean writeStandbySlots(Epoch epoch) throws IOException {
         MoveCounts moves = cluster.moves();
         SyncSet set = SyncList.parse(
-                        ConfigText.valueIn(Files.readAllLines(files.standbys()).get(0)), epoch, moves)
+                        ConfigText.valueIn(
+                                SmallFiles.readAllLines(files.standbys()).get(0)),
+                        epoch,
+                        moves)
                 .orElse(SyncSet.BLOCKED);
         if (!set.canAcknowledge() && cluster.get().isEmpty()) {
             return false;
@@ -215,7 +219,7 @@ public final class LiveSettings {
      */
     synchronized void clearWaitingMarker() throws IOException {
         if (isWaitingOn()) {
-            String text = Files.readString(files.standbys());
+            String text = SmallFiles.readString(files.standbys());
             writer.writeForThisRun(files.standbys(), text.substring(0, text.length() - WAITING_IS_ON.length()));
         }
     }
@@ -226,13 +230,13 @@ public final class LiveSettings {
      */
     public boolean isWaitingOn() throws IOException {
         return Files.exists(files.standbys())
-                && new String(Files.readAllBytes(files.standbys()), StandardCharsets.ISO_8859_1)
+                && new String(SmallFiles.readAllBytes(files.standbys()), StandardCharsets.ISO_8859_1)
                         .endsWith(WAITING_IS_ON);
     }
 
     /** Returns the settings that override too low values in the user's file, or an empty string if there are none. */
     synchronized String floors() throws IOException {
-        return Files.exists(files.floors()) ? Files.readString(files.floors()) : "";
+        return Files.exists(files.floors()) ? SmallFiles.readString(files.floors()) : "";
     }
 
     /** Writes the settings that override too low values. Returns true if a reload is needed. */
@@ -314,7 +318,7 @@ public final class LiveSettings {
      * concurrent reload waits for.
      */
     public synchronized void writeTemporary(String parameters) throws IOException {
-        String before = Files.readString(files.reload());
+        String before = SmallFiles.readString(files.reload());
         String text = before.lines().findFirst().orElse("") + "\n" + parameters;
         if (text.length() == before.length()) {
             // Overwrite in place: replacing a file makes ext4 flush it, which would wait behind the checkpoint that is

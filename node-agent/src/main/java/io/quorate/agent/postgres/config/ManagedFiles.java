@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.config;
 
 import io.quorate.agent.os.RawText;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -146,7 +147,7 @@ public final class ManagedFiles {
         }
         synchronized (context.live()) {
             String wanted = new ManagedConfig(context.settings(), context.files()).text(version.get());
-            String found = Files.exists(file) ? new String(Files.readAllBytes(file), StandardCharsets.UTF_8) : "";
+            String found = Files.exists(file) ? new String(SmallFiles.readAllBytes(file), StandardCharsets.UTF_8) : "";
             if (found.equals(wanted)) {
                 return false;
             }
@@ -168,7 +169,7 @@ public final class ManagedFiles {
     /** Writes pg_ident.conf. Returns true if a reload is needed. */
     public boolean writeIdent() throws IOException {
         Path shared = context.files().clusterIdentMappings();
-        String lines = Files.exists(shared) ? Files.readString(shared) : "";
+        String lines = Files.exists(shared) ? SmallFiles.readString(shared) : "";
         return context.writer()
                 .writeChanged(
                         context.files().ident(),

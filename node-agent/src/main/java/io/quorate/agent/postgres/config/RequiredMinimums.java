@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.config;
 
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -7,7 +8,6 @@ import io.quorate.agent.postgres.format.ControlData;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.common.ProblemCode;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -55,12 +55,12 @@ public final class RequiredMinimums {
 
     /** Returns true if the server was started with higher values than those configured. */
     public boolean areRaised() throws IOException {
-        String text = Files.readString(context.files().minimums());
+        String text = SmallFiles.readString(context.files().minimums());
         return LABELS.keySet().stream().anyMatch(text::contains);
     }
 
     public boolean areWaived() throws IOException {
-        return Files.readString(context.files().minimums()).equals(WAIVED);
+        return SmallFiles.readString(context.files().minimums()).equals(WAIVED);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.config;
 
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.pki.ServerCertificate;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -208,7 +209,7 @@ public final class ServedTls {
     }
 
     private static String read(Path file) throws IOException {
-        return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+        return new String(SmallFiles.readAllBytes(file), StandardCharsets.UTF_8);
     }
 
     /**

@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.config;
 import io.quorate.agent.fencing.StartLock;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.RawText;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.pki.ServerCertificate;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
@@ -223,7 +224,7 @@ final class TlsValidation {
         Path data = context.files().data();
         context.writer().makeDirectory(scratch.resolve("global"));
         for (String file : List.of("PG_VERSION", "global/pg_control")) {
-            context.writer().writeForThisRun(scratch.resolve(file), Files.readAllBytes(data.resolve(file)));
+            context.writer().writeForThisRun(scratch.resolve(file), SmallFiles.readAllBytes(data.resolve(file)));
         }
         // File names in parameters are relative to the data directory.
         try (Stream<Path> entries = Files.list(data)) {

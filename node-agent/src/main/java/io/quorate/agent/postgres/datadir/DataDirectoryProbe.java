@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.datadir;
 
 import io.quorate.agent.observation.DataDirectory;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.format.ControlFile;
 import java.io.IOException;
 import java.io.InputStream;
@@ -58,7 +59,7 @@ public final class DataDirectoryProbe {
     public static Optional<Integer> majorVersion(Path data) {
         try {
             return Optional.of(Integer.parseInt(
-                    Files.readString(data.resolve("PG_VERSION")).strip()));
+                    SmallFiles.readString(data.resolve("PG_VERSION")).strip()));
         } catch (IOException | NumberFormatException e) {
             return Optional.empty();
         }
@@ -71,7 +72,7 @@ public final class DataDirectoryProbe {
     public static Optional<Long> clusterSystemIdentifier(ServerFiles files) {
         try {
             return Optional.of(Long.parseUnsignedLong(
-                    Files.readString(files.clusterSystemIdentifier()).strip()));
+                    SmallFiles.readString(files.clusterSystemIdentifier()).strip()));
         } catch (IOException | NumberFormatException unreadable) {
             return Optional.empty();
         }
@@ -89,7 +90,7 @@ public final class DataDirectoryProbe {
     /** Returns the WAL segment size, or empty if pg_control cannot be read, in which case no server can start either. */
     public static Optional<Long> walSegmentBytes(ServerFiles files) {
         try {
-            return ControlFile.walSegmentBytes(Files.readAllBytes(files.control()));
+            return ControlFile.walSegmentBytes(SmallFiles.readAllBytes(files.control()));
         } catch (IOException e) {
             return Optional.empty();
         }

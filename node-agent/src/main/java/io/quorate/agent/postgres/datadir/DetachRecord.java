@@ -3,10 +3,10 @@ package io.quorate.agent.postgres.datadir;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.os.StateFile;
 import io.quorate.agent.postgres.format.ControlData;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -80,7 +80,7 @@ public final class DetachRecord {
 
     private String digest() throws IOException {
         try {
-            byte[] control = Files.readAllBytes(files.control());
+            byte[] control = SmallFiles.readAllBytes(files.control());
             return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(control));
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("SHA-256 is not available, although every Java runtime must provide it", e);

@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.datadir;
 
 import io.quorate.agent.os.RawText;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.common.HbaRuleTypes;
 import io.quorate.consensus.model.PermanentSlot;
 import io.quorate.consensus.model.PostgresSettings;
@@ -50,7 +51,7 @@ public final class SettingsCopy {
             return Optional.empty();
         }
         try {
-            return Optional.of(parse(Files.readString(file)));
+            return Optional.of(parse(SmallFiles.readString(file)));
         } catch (IllegalArgumentException | IOException e) {
             throw new IOException(
                     "could not read the cluster-wide settings in " + file + ": " + e.getMessage()

@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.datadir;
 
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.consensus.model.SettingsVersion;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -71,6 +72,6 @@ public final class SettingsFiles {
     }
 
     private static String read(Path file) throws IOException {
-        return Files.exists(file) ? new String(Files.readAllBytes(file), StandardCharsets.UTF_8) : "";
+        return Files.exists(file) ? new String(SmallFiles.readAllBytes(file), StandardCharsets.UTF_8) : "";
     }
 }

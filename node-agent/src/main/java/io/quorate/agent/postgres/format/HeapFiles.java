@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.format;
 
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.consensus.model.Lsn;
 import java.io.IOException;
 import java.io.InputStream;
@@ -145,7 +146,7 @@ public final class HeapFiles {
         byte[] statuses = statusFiles.get(xid / xidsPerFile);
         if (statuses == null) {
             Path file = data.resolve("pg_xact").resolve(String.format(Locale.ROOT, "%04X", xid / xidsPerFile));
-            statuses = Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
+            statuses = Files.exists(file) ? SmallFiles.readAllBytes(file) : new byte[0];
             if (statusFiles.size() == MAX_CACHED_STATUS_FILES) {
                 statusFiles.clear();
             }

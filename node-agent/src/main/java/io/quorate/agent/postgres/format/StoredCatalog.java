@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.format;
 
+import io.quorate.agent.os.SmallFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -214,7 +215,7 @@ public final class StoredCatalog implements Catalog {
 
     /** Reads the relation map, which has a magic number, a count, and pairs of OID and file number. */
     private static Map<Long, Path> mappedFiles(Path directory) throws IOException {
-        ByteBuffer map = ByteBuffer.wrap(Files.readAllBytes(directory.resolve(RELATION_MAP)))
+        ByteBuffer map = ByteBuffer.wrap(SmallFiles.readAllBytes(directory.resolve(RELATION_MAP)))
                 .order(ByteOrder.nativeOrder());
         Map<Long, Path> files = new HashMap<>();
         for (int at = Long.BYTES; at + Long.BYTES <= map.limit() && oid(map, at) != 0; at += Long.BYTES) {

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.lifecycle;
 
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -31,7 +32,8 @@ public final class ControlFileWatch {
      */
     public Optional<WalPosition> endOfWal(Deadline deadline) throws InterruptedException {
         try {
-            if (!ControlFile.mayBeShutDown(Files.readAllBytes(context.files().control()))) {
+            if (!ControlFile.mayBeShutDown(
+                    SmallFiles.readAllBytes(context.files().control()))) {
                 return Optional.empty();
             }
         } catch (IOException unreadable) {

@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.os.LockFile;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.archive.FinalArchiveMark;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -10,7 +11,6 @@ import io.quorate.agent.postgres.format.ControlFile;
 import io.quorate.agent.postgres.progress.ServerWork;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -125,7 +125,7 @@ public final class ServerStop {
         try {
             return LockFile.read(context.files().data()).isEmpty()
                     && ControlFile.mayBeShutDown(
-                            Files.readAllBytes(context.files().control()));
+                            SmallFiles.readAllBytes(context.files().control()));
         } catch (IOException unreadable) {
             return false;
         }
@@ -142,7 +142,7 @@ public final class ServerStop {
      * and is parsed only when it has changed.
      */
     private boolean isShutDown(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        byte[] control = Files.readAllBytes(context.files().control());
+        byte[] control = SmallFiles.readAllBytes(context.files().control());
         if (!Arrays.equals(control, lastControl)) {
             lastControl = control;
             shutDownData = Optional.empty();
@@ -158,7 +158,7 @@ public final class ServerStop {
     /** Returns the control data, reusing what was read during the stop if the file is unchanged. */
     private ControlData control(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         boolean isKnown = shutDownData.isPresent()
-                && Arrays.equals(Files.readAllBytes(context.files().control()), lastControl);
+                && Arrays.equals(SmallFiles.readAllBytes(context.files().control()), lastControl);
         return isKnown
                 ? shutDownData.get()
                 : context.programs().controlData(context.files().data(), deadline);

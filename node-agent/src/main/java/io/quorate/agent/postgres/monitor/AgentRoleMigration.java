@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.monitor;
 
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -35,7 +36,7 @@ final class AgentRoleMigration {
                 && Files.exists(context.files().hba());
         if (isOurs
                 && (isReloadPending
-                        || !isRoleIn(Files.readAllBytes(context.files().ident())))) {
+                        || !isRoleIn(SmallFiles.readAllBytes(context.files().ident())))) {
             isReloadPending = true;
             try {
                 // First write the pg_hba.conf rules that keep other clients from using the role.

@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.observation.MissingData;
 import io.quorate.agent.observation.RelationPath;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.format.ControlData;
@@ -52,7 +53,7 @@ final class CloneComparison {
     private final Lsn start;
 
     CloneComparison(ServerContext context, NodeId standby, Path copy, ControlData control) throws IOException {
-        Matcher label = START.matcher(Files.readString(copy.resolve("backup_label")));
+        Matcher label = START.matcher(SmallFiles.readString(copy.resolve("backup_label")));
         if (!label.find()) {
             throw new IOException("pg_basebackup wrote a backup_label without a start location");
         }

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.rejoin;
 
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -191,7 +192,7 @@ final class DivergentWal {
 
     private void report(String operation, Path directory, long bytes) throws IOException {
         RetainedDataReport.of(context).refresh();
-        String description = DivergenceSummary.parse(Files.readString(directory.resolve(DivergenceSummary.FILE)))
+        String description = DivergenceSummary.parse(SmallFiles.readString(directory.resolve(DivergenceSummary.FILE)))
                 .map(WalDescriptions::of)
                 .orElse("WAL that only this node had");
         LOG.atWarn()

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.rejoin;
 
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.rewind.SavedFiles;
 import java.io.IOException;
@@ -45,7 +46,7 @@ public final class IncompleteClone {
     void remove() throws IOException {
         if (Files.exists(list)) {
             List<Path> inUse = LinkedDirectories.targets(context.files().data());
-            for (String line : new String(Files.readAllBytes(list), StandardCharsets.UTF_8)
+            for (String line : new String(SmallFiles.readAllBytes(list), StandardCharsets.UTF_8)
                     .lines()
                     .toList()) {
                 Path directory = Path.of(line);

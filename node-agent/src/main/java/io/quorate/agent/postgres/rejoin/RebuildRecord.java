@@ -1,11 +1,11 @@
 package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.common.CloneOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.Set;
@@ -48,7 +48,7 @@ public record RebuildRecord(CloneOptions options, Set<Kind> copied) {
             return of(CloneOptions.DEFAULT);
         }
         Matcher fields = Pattern.compile("from=(.*)\nmax_rate=(.*)\ncopied=(.*)\n")
-                .matcher(Files.readString(file(state), StandardCharsets.ISO_8859_1));
+                .matcher(SmallFiles.readString(file(state), StandardCharsets.ISO_8859_1));
         String damaged = "the file " + file(state) + " is damaged: run 'clusterctl reinit' to replace it";
         if (!fields.matches()) {
             throw new IOException(damaged);

@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.observation.DataDirectory;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
@@ -74,7 +75,7 @@ final class ReplacedDirectory {
         if (retained.isEmpty() || Files.notExists(pending)) {
             return;
         }
-        String text = Files.readString(pending);
+        String text = SmallFiles.readString(pending);
         Path copying = retainedData.beginCopies();
         context.writer()
                 .write(

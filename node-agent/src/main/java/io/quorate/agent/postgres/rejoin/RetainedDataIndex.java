@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.rejoin;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.os.StateFile;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import java.io.IOException;
@@ -71,6 +72,6 @@ public final class RetainedDataIndex {
     }
 
     private List<String> lines() throws IOException {
-        return Files.exists(file) ? Files.readAllLines(file) : List.of();
+        return Files.exists(file) ? SmallFiles.readAllLines(file) : List.of();
     }
 }

@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileTree;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.rejoin.DivergenceSummary.Removal;
@@ -228,7 +229,7 @@ public final class RetainedRejoinData {
 
     /** Reads a file leniently, because it may contain invalid bytes after a power failure. */
     private static String read(Path file) throws IOException {
-        return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+        return new String(SmallFiles.readAllBytes(file), StandardCharsets.UTF_8);
     }
 
     /** Renames a copy so that it no longer counts as one, and returns the new path. */

@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.rewind;
 
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
@@ -215,7 +216,7 @@ public final class RelationSizes {
     private List<Path> directories() throws IOException {
         List<Path> all = new ArrayList<>(List.of(data.resolve("global")));
         all.addAll(subdirectories(data.resolve("base"), "[0-9]*"));
-        String version = Files.readString(data.resolve("PG_VERSION")).strip();
+        String version = SmallFiles.readString(data.resolve("PG_VERSION")).strip();
         for (Path tablespace : subdirectories(data.resolve(TABLESPACES), "*")) {
             for (Path ofVersion : subdirectories(tablespace, "PG_" + version + "_*")) {
                 all.addAll(subdirectories(ofVersion, "[0-9]*"));

@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.rewind;
 
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileTree;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.os.Volume;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -100,7 +101,9 @@ public final class SavedFiles {
         }
         // In place, as PostgreSQL writes it: the file's inode is part of the data directory's identity.
         Files.write(
-                context.files().control(), Files.readAllBytes(directory.resolve(CONTROL)), StandardOpenOption.WRITE);
+                context.files().control(),
+                SmallFiles.readAllBytes(directory.resolve(CONTROL)),
+                StandardOpenOption.WRITE);
         WalFiles.sync(context.files().control());
         context.writer().delete(context.files().data().resolve(BACKUP_LABEL));
     }
@@ -113,7 +116,7 @@ public final class SavedFiles {
      */
     public void supplyRecovery(SourceWal source, Lsn fork)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        Matcher redo = REDO.matcher(Files.readString(context.files().data().resolve(BACKUP_LABEL)));
+        Matcher redo = REDO.matcher(SmallFiles.readString(context.files().data().resolve(BACKUP_LABEL)));
         if (!redo.find()) {
             throw new OperationFailed("pg_rewind wrote a backup_label without a start location");
         }

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.rewind;
 
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.format.ControlData;
@@ -37,7 +38,7 @@ public final class TargetTimeline {
 
     /** Changes the control file if pg_rewind would overlook the last timeline. PostgreSQL must be stopped. */
     public static TargetTimeline expose(ServerFiles files, ControlData control) throws IOException, CloneRequired {
-        byte[] original = Files.readAllBytes(files.control());
+        byte[] original = SmallFiles.readAllBytes(files.control());
         Timeline ofCheckpoint = control.checkpoint().timeline();
         Optional<Timeline> later =
                 control.recoveryEnd().map(WalPosition::timeline).filter(end -> end.isAfter(ofCheckpoint));
@@ -61,7 +62,7 @@ public final class TargetTimeline {
 
     /** Restores the original unless pg_rewind has replaced the file. */
     public void restore() throws IOException {
-        if (!Arrays.equals(changed, original) && Arrays.equals(Files.readAllBytes(file), changed)) {
+        if (!Arrays.equals(changed, original) && Arrays.equals(SmallFiles.readAllBytes(file), changed)) {
             write(file, original);
         }
     }

@@ -1,16 +1,15 @@
 package io.quorate.agent.postgres.session;
 
 import io.quorate.agent.os.ProcessStatus;
+import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * Detects logins that are blocked by a lock. Every login reads system catalogs, and waits if another session has locked
@@ -55,8 +54,10 @@ final class LockedLogins {
     }
 
     private Optional<Long> postmaster() {
-        try (Stream<String> lines = Files.lines(files.data().resolve("postmaster.pid"))) {
-            return lines.findFirst()
+        try {
+            return RawText.read(files.data().resolve("postmaster.pid"))
+                    .lines()
+                    .findFirst()
                     .map(String::strip)
                     .filter(line -> line.matches("[0-9]{1,10}"))
                     .map(Long::valueOf);

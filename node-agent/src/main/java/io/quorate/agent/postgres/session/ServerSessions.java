@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.session;
 
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
@@ -13,7 +14,6 @@ import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -91,7 +91,7 @@ public final class ServerSessions {
      */
     public String loginRole() {
         try {
-            return Files.readString(files.loginRole()).equals(AGENT_ROLE) ? AGENT_ROLE : superuser;
+            return SmallFiles.readString(files.loginRole()).equals(AGENT_ROLE) ? AGENT_ROLE : superuser;
         } catch (IOException notWritten) {
             // An earlier agent started the server. In any case, a session falls back to the other role.
             return superuser;

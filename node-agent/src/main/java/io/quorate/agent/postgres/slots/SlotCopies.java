@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.slots;
 
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.EpochSetting;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -220,7 +221,7 @@ public final class SlotCopies {
         for (String slot : staged) {
             Path directory = slots().resolve(slot);
             if (Files.notExists(directory)) {
-                List<String> copy = Files.readAllLines(staged(slot));
+                List<String> copy = SmallFiles.readAllLines(staged(slot));
                 if (availableSlots <= 0 || !hasWalFor(copy.get(0), deadline)) {
                     // The slot is copied from the primary again as soon as this server is running.
                     unstage(slot);

@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.slots;
 
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.format.SlotState;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import java.io.IOException;
@@ -74,7 +75,7 @@ public final class SlotFiles {
         for (String name : userSlots()) {
             Path file = directory.resolve(name).resolve("state");
             Optional<byte[]> changed =
-                    Files.exists(file) ? SlotState.asSynchronized(Files.readAllBytes(file)) : Optional.empty();
+                    Files.exists(file) ? SlotState.asSynchronized(SmallFiles.readAllBytes(file)) : Optional.empty();
             if (changed.isPresent()) {
                 writer.write(file, changed.get());
             }
@@ -94,11 +95,11 @@ public final class SlotFiles {
      */
     public boolean isPhysical(String name) throws IOException {
         Path file = directory.resolve(name).resolve("state");
-        return Files.exists(file) && SlotState.isPhysical(Files.readAllBytes(file));
+        return Files.exists(file) && SlotState.isPhysical(SmallFiles.readAllBytes(file));
     }
 
     boolean isFailover(String name) throws IOException {
         Path file = directory.resolve(name).resolve("state");
-        return Files.exists(file) && SlotState.isFailover(Files.readAllBytes(file));
+        return Files.exists(file) && SlotState.isFailover(SmallFiles.readAllBytes(file));
     }
 }

@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.wal;
 
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileOwner;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.consensus.model.Timeline;
 import java.io.IOException;
@@ -47,7 +48,7 @@ public final class HistoryFiles {
      * here.
      */
     public TimelineHistory read(Timeline timeline) throws IOException {
-        return TimelineHistory.parse(timeline, Files.readString(file(timeline), StandardCharsets.ISO_8859_1));
+        return TimelineHistory.parse(timeline, SmallFiles.readString(file(timeline), StandardCharsets.ISO_8859_1));
     }
 
     /**
@@ -78,7 +79,7 @@ public final class HistoryFiles {
     public Optional<String> text(Timeline timeline) throws IOException {
         Path file = file(timeline);
         return Files.exists(file) && !isPlaceholder(file)
-                ? Optional.of(Files.readString(file, StandardCharsets.ISO_8859_1))
+                ? Optional.of(SmallFiles.readString(file, StandardCharsets.ISO_8859_1))
                 : Optional.empty();
     }
 
@@ -107,7 +108,7 @@ public final class HistoryFiles {
         Map.Entry<Long, Boolean> newest = present().lastEntry();
         if (newest != null && newest.getValue()) {
             Timeline timeline = new Timeline(newest.getKey());
-            String text = Files.readString(file(timeline), StandardCharsets.ISO_8859_1);
+            String text = SmallFiles.readString(file(timeline), StandardCharsets.ISO_8859_1);
             String ownEntries = text.substring(text.indexOf('\n') + 1).stripLeading();
             if (!ownEntries.isEmpty()) {
                 write(timeline, ownEntries);

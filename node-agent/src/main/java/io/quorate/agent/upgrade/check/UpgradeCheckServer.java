@@ -4,6 +4,7 @@ import io.quorate.agent.fencing.StandingFence;
 import io.quorate.agent.os.DataDirectoryProcesses;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.ServerProcesses;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -102,7 +103,7 @@ final class UpgradeCheckServer {
         if (run.isSuccess()) {
             return Optional.empty();
         }
-        String logged = Files.exists(log) ? new String(Files.readAllBytes(log), StandardCharsets.UTF_8) : "";
+        String logged = Files.exists(log) ? new String(SmallFiles.readAllBytes(log), StandardCharsets.UTF_8) : "";
         return logged.lines()
                 .filter(line -> line.contains(FATAL))
                 .map(line ->
@@ -134,7 +135,7 @@ final class UpgradeCheckServer {
     /** Returns the errors that this node's pg_hba.conf has in the new version. No further session can be opened afterwards. */
     List<String> hbaErrors(ServerSession session) throws IOException, SQLException {
         context.writer()
-                .writeForThisRun(hba(), Files.readAllBytes(context.files().hba()));
+                .writeForThisRun(hba(), SmallFiles.readAllBytes(context.files().hba()));
         // A rule with a type was accepted, and its error is only a note, for example that this server has no TLS.
         return UpgradeFindings.column(
                 session,

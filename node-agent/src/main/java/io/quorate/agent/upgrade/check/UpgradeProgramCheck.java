@@ -5,6 +5,7 @@ import static io.quorate.agent.upgrade.check.UpgradeFindings.rows;
 
 import io.quorate.agent.backup.engine.BackupPlanValidation;
 import io.quorate.agent.backup.model.BackupPlan;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.session.ServerSession;
@@ -130,7 +131,7 @@ final class UpgradeProgramCheck {
         if (!file.isFile() || !file.canRead() || file.length() > LONGEST_SCRIPT) {
             return "";
         }
-        String text = new String(Files.readAllBytes(file.toPath()), StandardCharsets.UTF_8);
+        String text = new String(SmallFiles.readAllBytes(file.toPath()), StandardCharsets.UTF_8);
         return text.indexOf('\0') < 0 ? "\n" + text : "";
     }
 }

@@ -1,6 +1,7 @@
 package io.quorate.agent.upgrade.check;
 
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.SmallFiles;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -39,7 +40,7 @@ public final class UserFileCopier {
                         && !NOT_COPIED.contains(name)
                         && !name.endsWith(OLD_FILE_SUFFIX)
                         && Files.size(entry) <= MAX_FILE_BYTES) {
-                    writer.write(to.resolve(name), Files.readAllBytes(entry));
+                    writer.write(to.resolve(name), SmallFiles.readAllBytes(entry));
                 }
             }
         }

@@ -1,6 +1,7 @@
 package io.quorate.agent.upgrade.staging;
 
 import io.quorate.agent.os.DataDirectoryProcesses;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.ServerFiles;
@@ -36,7 +37,7 @@ public final class RetainedData {
 
     /** Returns the time of the last checkpoint, which the shutdown wrote. */
     public Instant stoppedAt() throws IOException {
-        return ControlFile.checkpointTime(Files.readAllBytes(files.control()))
+        return ControlFile.checkpointTime(SmallFiles.readAllBytes(files.control()))
                 .orElseThrow(() -> new IOException(files.control() + " is truncated"));
     }
 
@@ -125,7 +126,7 @@ public final class RetainedData {
         Properties recorded = new Properties();
         Optional<Path> inventory = inventory().filter(Files::exists);
         if (inventory.isPresent()) {
-            recorded.load(new StringReader(Files.readString(inventory.get())));
+            recorded.load(new StringReader(SmallFiles.readString(inventory.get())));
         }
         boolean isCurrent = String.valueOf(stoppedAt().getEpochSecond()).equals(recorded.remove(STOPPED));
         return isCurrent ? recorded : new Properties();

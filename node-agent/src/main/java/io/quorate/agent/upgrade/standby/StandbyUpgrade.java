@@ -1,6 +1,7 @@
 package io.quorate.agent.upgrade.standby;
 
 import io.quorate.agent.fencing.StandingFence;
+import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ReplacedAutoConfig;
@@ -156,7 +157,7 @@ public final class StandbyUpgrade {
 
     /** The primary's control file will apply to this standby's own pages, and pg_checksums changes only one node. */
     private static void requireSameChecksums(ControlData own, Path primaryControl) throws IOException, OperationFailed {
-        boolean ofPrimary = ControlFile.hasChecksums(Files.readAllBytes(primaryControl))
+        boolean ofPrimary = ControlFile.hasChecksums(SmallFiles.readAllBytes(primaryControl))
                 .orElseThrow(() -> new IOException("pg_control in the standby image is truncated"));
         if (own.hasChecksums() != ofPrimary) {
             throw new OperationFailed(checksumDifference(own.hasChecksums()));
