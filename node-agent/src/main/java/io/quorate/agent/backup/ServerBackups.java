@@ -400,7 +400,7 @@ public final class ServerBackups {
      * server.
      */
     public Optional<String> firstUnarchived() throws IOException {
-        return new WalSegments(context.files().wal()).unarchived().stream().findFirst();
+        return new WalSegments(context.files().wal()).firstUnarchived(name -> true);
     }
 
     /**

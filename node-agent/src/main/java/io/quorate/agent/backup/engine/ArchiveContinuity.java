@@ -9,8 +9,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -19,10 +22,15 @@ import java.util.stream.Collectors;
  * class has no side effects.
  */
 final class ArchiveContinuity {
+    private static final int MAX_GAPS = 100;
+
     private final ArchivedWal wal;
     private final TimelineHistory history;
     private final List<Backup> backups;
-    private final List<Range> missing;
+
+    /** The missing segments, by the number of the first one. */
+    private final NavigableMap<Long, Range> missing = new TreeMap<>();
+
     private final List<Timeline> missingHistories = new ArrayList<>();
 
     /** A backup with the first and the last WAL segment that it needs to become consistent. */
@@ -52,11 +60,10 @@ final class ArchiveContinuity {
         this.wal = wal;
         this.history = history;
         this.backups = List.copyOf(backups);
-        this.missing = new ArrayList<>();
         if (backups.isEmpty()) {
             return;
         }
-        missing.addAll(wal.missing(history, start(backups.get(0)), horizon.segment()));
+        wal.missing(history, start(backups.get(0)), horizon.segment()).forEach(gap -> missing.put(gap.first(), gap));
         Backup oldest = backups.get(mayWalExpireEarly ? skipExpiredWal() : 0);
         // A recovery to the latest timeline tries one number after the other and stops at the first missing file.
         long first = wal.timeline(history, start(oldest)).number() + 1;
@@ -75,7 +82,7 @@ final class ArchiveContinuity {
         int kept = 0;
         for (int i = 1; i < backups.size(); i++) {
             Range between = new Range(stop(backups.get(i - 1)) + 1, start(backups.get(i)) - 1);
-            if (missing.remove(between)) {
+            if (missing.remove(between.first(), between)) {
                 kept = i;
             } else if (between.first() <= between.last()) {
                 break;
@@ -93,7 +100,8 @@ final class ArchiveContinuity {
     }
 
     private boolean lacksOwnWal(Backup backup) {
-        return missing.stream().anyMatch(gap -> gap.first() <= stop(backup) && gap.last() >= start(backup));
+        Map.Entry<Long, Range> gap = missing.floorEntry(stop(backup));
+        return gap != null && gap.getValue().last() >= start(backup);
     }
 
     /** Returns the labels of the backups that cannot be restored at all, because WAL written during the backup is missing. */
@@ -110,15 +118,15 @@ final class ArchiveContinuity {
             return false;
         }
         Backup newest = backups.get(backups.size() - 1);
-        return missing.stream().anyMatch(gap -> gap.last() >= start(newest))
+        return missing.values().stream().anyMatch(gap -> gap.last() >= start(newest))
                 || missingHistories.stream()
                         .anyMatch(timeline -> timeline.isAfter(wal.timeline(history, start(newest))));
     }
 
-    /** Returns the gaps, oldest first. */
+    /** Returns the last {@link #MAX_GAPS} gaps, oldest first. */
     List<ArchiveGap> gaps() {
         List<ArchiveGap> gaps = new ArrayList<>();
-        for (Range gap : missing) {
+        for (Range gap : newest(List.copyOf(missing.values()))) {
             gaps.add(new ArchiveGap(
                     wal.name(history, gap.first()),
                     wal.name(history, gap.last()),
@@ -135,7 +143,11 @@ final class ArchiveContinuity {
             gaps.add(new ArchiveGap(name, name, from, endOfFirstIntact(isLater)));
         }
         gaps.sort(Comparator.comparing(gap -> gap.until().orElse(Instant.MAX)));
-        return gaps;
+        return newest(gaps);
+    }
+
+    private static <T> List<T> newest(List<T> gaps) {
+        return gaps.subList(Math.max(0, gaps.size() - MAX_GAPS), gaps.size());
     }
 
     /** Returns the latest time that is known to precede this segment. */

@@ -13,6 +13,7 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.wal.TimelineHistory;
+import io.quorate.agent.postgres.wal.WalNames;
 import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
@@ -30,7 +31,6 @@ import java.util.stream.IntStream;
  */
 public final class RepositoryInspection {
     private static final int MAX_ATTEMPTS = 3;
-    private static final int MAX_GAPS = 100;
     private static final int MAX_FILES_NAMED = 10;
     /** The minimum interval between new backups when each of them loses its own WAL. */
     private static final Duration RETRY_AFTER_LOST_WAL = Duration.ofHours(1);
@@ -115,13 +115,9 @@ public final class RepositoryInspection {
         for (TimelineHistory.Fork fork : history.forks()) {
             end = fork.timeline().equals(timeline) ? Math.min(end, numbering.number(fork.lsn())) : end;
         }
-        for (String waiting : local.unarchived()) {
-            if (waiting.matches(WalSegments.NAME)
-                    && waiting.equals(numbering.name(history, numbering.number(waiting)))) {
-                end = Math.min(end, numbering.number(waiting));
-            }
-        }
-        return new Horizon(end, timeline);
+        Optional<String> waiting = local.firstUnarchived(
+                name -> WalNames.isSegment(name) && name.equals(numbering.name(history, numbering.number(name))));
+        return new Horizon(Math.min(end, waiting.map(numbering::number).orElse(end)), timeline);
     }
 
     private RepositoryHealth health(
@@ -213,8 +209,7 @@ public final class RepositoryInspection {
                 + (files.size() > named.size() ? " and " + (files.size() - named.size()) + " more files" : "");
     }
 
-    private List<Detected<ArchiveGap>> detected(List<ArchiveGap> all, Instant now) throws IOException {
-        List<ArchiveGap> gaps = all.subList(Math.max(0, all.size() - MAX_GAPS), all.size());
+    private List<Detected<ArchiveGap>> detected(List<ArchiveGap> gaps, Instant now) throws IOException {
         List<Instant> times =
                 stanza.noteGaps(gaps.stream().map(ArchiveGap::files).toList(), now);
         return IntStream.range(0, gaps.size())

@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.TimelineHistory;
+import io.quorate.agent.postgres.wal.WalNames;
 import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Promotion;
@@ -16,7 +17,6 @@ import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -50,10 +50,13 @@ public final class ArchiveTakeover {
         final InheritedFiles files;
 
         /** The segments that this node marked as archived only because it received them. A later mark confirms them. */
-        final Set<String> received = new HashSet<>();
+        WalNames received = new WalNames();
 
         /** The inherited segments that have been marked as unarchived once. A mark that arrives late can add more. */
-        final Set<String> handled = new HashSet<>();
+        final Set<String> handled = new WalNames();
+
+        /** The mark from which on all inherited segments have been withheld. */
+        Optional<WalPosition> withheldFrom = Optional.empty();
 
         boolean hasPending = true;
         boolean hasHistories;
@@ -126,6 +129,7 @@ public final class ArchiveTakeover {
             TimelineHistory history = own.number() == 1
                     ? TimelineHistory.first()
                     : context.history().read(own);
+            wal.invalidateListing();
             inheritance = Optional.of(new Inheritance(context, history, WalSegments.segmentSize(session)));
         }
         Inheritance left = inheritance.orElseThrow();
@@ -136,7 +140,7 @@ public final class ArchiveTakeover {
             events.addAll(inherit(session, left, promotions, reports));
         }
         events.addAll(left.files.poll(session, isComplete || left.hasHistories || !reports.isFormerPrimaryFinishing()));
-        left.hasPending = !left.files.pending().isEmpty();
+        left.hasPending = left.files.hasPending();
         if (isComplete || (left.hasHistories && !left.hasPending)) {
             advance(own, segment.get(), left.segmentBytes);
         }
@@ -163,15 +167,20 @@ public final class ArchiveTakeover {
             throws IOException, SQLException, InterruptedException {
         adoptLatestMark(takeover.own, promotions, reports.marks());
         Optional<WalPosition> archivedUpTo = mark.read().map(former(takeover.own, promotions)::toOwnHistory);
+        boolean isArchiveWorking = wal.isArchived(TimelineHistory.fileName(takeover.own.timeline()));
+        if (!isArchiveWorking && archivedUpTo.equals(takeover.withheldFrom)) {
+            return List.of();
+        }
         InheritedWal former = archivedUpTo.isPresent()
                 ? InheritedWal.of(wal.names(), takeover.own, archivedUpTo.get(), takeover.segmentBytes)
                 : InheritedWal.NONE;
         withhold(takeover, former.segments());
+        takeover.withheldFrom = archivedUpTo;
         boolean mayChange =
                 reports.isFormerPrimaryFinishing() && (archivedUpTo.isEmpty() || !former.equals(InheritedWal.NONE));
         // Wait until this timeline's own history file is archived. That shows that the archive works, and ensures that
         // a placeholder is never the newest history file in the archive.
-        if (mayChange || !wal.isArchived(TimelineHistory.fileName(takeover.own.timeline()))) {
+        if (mayChange || !isArchiveWorking) {
             return List.of();
         }
         List<String> histories = histories(takeover.own, promotions);
@@ -213,9 +222,9 @@ public final class ArchiveTakeover {
      * Withholds the segments immediately, even while the archive is unavailable, because a checkpoint removes segments
      * that are marked as archived.
      */
-    private void withhold(Inheritance takeover, List<String> segments) throws IOException {
+    private void withhold(Inheritance takeover, Set<String> segments) throws IOException {
         if (!takeover.handled.containsAll(segments)) {
-            Set<String> unarchived = Set.copyOf(wal.unarchived());
+            Set<String> unarchived = wal.unarchived();
             for (String name : segments) {
                 if (!takeover.handled.contains(name) && !unarchived.contains(name)) {
                     wal.withhold(context.writer(), name);
@@ -224,13 +233,12 @@ public final class ArchiveTakeover {
                 takeover.handled.add(name);
             }
         }
-        Set<String> unconfirmed = Set.copyOf(segments);
-        for (String name : List.copyOf(takeover.received)) {
-            if (!unconfirmed.contains(name)) {
+        for (String name : takeover.received) {
+            if (!segments.contains(name)) {
                 wal.setArchived(context.writer(), name);
-                takeover.received.remove(name);
             }
         }
+        takeover.received = takeover.received.filter(segments::contains);
     }
 
     /**
@@ -312,15 +320,12 @@ public final class ArchiveTakeover {
      * all pending files are known.
      */
     private void advance(Timeline own, String segment, long segmentBytes) throws IOException {
-        List<String> waiting = wal.unarchived();
-        if (waiting.contains(TimelineHistory.fileName(own))) {
+        if (wal.isUnarchived(TimelineHistory.fileName(own))) {
             return;
         }
-        Lsn first = waiting.stream()
-                .filter(name -> name.matches(WalSegments.NAME)
-                        && WalSegments.timeline(name).equals(own))
+        Lsn first = wal.firstUnarchived(name ->
+                        WalNames.isSegment(name) && WalSegments.timeline(name).equals(own))
                 .map(name -> WalSegments.start(name, segmentBytes))
-                .min(Lsn::compareTo)
                 .orElse(WalSegments.start(segment, segmentBytes));
         mark.move(wal.firstUnarchivedFrom(new WalPosition(own, first), segmentBytes));
     }

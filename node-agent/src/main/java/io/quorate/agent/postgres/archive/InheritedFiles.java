@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Passes the unarchived files of earlier timelines to a primary's archiver. The archive may have some of them already, and many commands refuse such
@@ -69,13 +70,17 @@ final class InheritedFiles {
         context.problems().report(TOPIC, List.of());
     }
 
+    boolean hasPending() throws IOException {
+        return pending().findAny().isPresent();
+    }
+
     /** Returns the unarchived files of earlier timelines, whether this agent or PostgreSQL has marked them. */
-    List<String> pending() throws IOException {
-        return wal.unarchived().stream().filter(this::isInherited).toList();
+    private Stream<String> pending() throws IOException {
+        return wal.backlogBefore(own.timeline());
     }
 
     private boolean isInherited(String name) {
-        return name.matches("[0-9A-F]{8}.*") && own.timeline().isAfter(WalSegments.timeline(name));
+        return WalSegments.isBefore(name, own.timeline());
     }
 
     /**
@@ -100,9 +105,8 @@ final class InheritedFiles {
         if (mustWake) {
             new Archiver(context).wake(session);
         }
-        Set<String> remaining = new HashSet<>(pending());
         List.of(refusedAt.keySet(), refusedAgain, retries.keySet(), problems.keySet())
-                .forEach(names -> names.retainAll(remaining));
+                .forEach(names -> names.removeIf(name -> !wal.isUnarchived(name)));
         context.problems()
                 .report(
                         TOPIC,
@@ -127,7 +131,7 @@ final class InheritedFiles {
             noteRefusal(session, name, archiver.archived());
         }
         if (result != Result.UNKNOWN || withheldAt.isPresent()) {
-            for (String other : pending()) {
+            for (String other : wal.unarchived().filter(this::isInherited)) {
                 wal.withhold(context.writer(), other);
             }
         }
@@ -162,9 +166,9 @@ final class InheritedFiles {
      * yet go first, since they are more likely to be missing from the archive.
      */
     private boolean offer(ArchiverState archiver, ArchiveProbe probe) throws IOException, InterruptedException {
-        boolean hasUntried = pending().stream().anyMatch(name -> !refusedAt.containsKey(name));
+        boolean hasUntried = pending().anyMatch(name -> !refusedAt.containsKey(name));
         boolean hasOffered = false;
-        for (String name : pending()) {
+        for (String name : wal.withheld().filter(this::isInherited)) {
             boolean isDue = Optional.ofNullable(retries.get(name))
                     .map(Deadline::hasPassed)
                     .orElse(true);

@@ -1,13 +1,14 @@
 package io.quorate.agent.postgres.archive;
 
 import io.quorate.agent.postgres.wal.TimelineHistory;
+import io.quorate.agent.postgres.wal.WalNames;
 import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
-import java.util.Comparator;
-import java.util.List;
+import java.util.Collection;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The WAL before a primary's own timeline that previous primaries may not have archived.
@@ -15,12 +16,8 @@ import java.util.Set;
  * @param segments the names of the segments that this node has, in order
  * @param missingFrom the start of the first segment that this node does not have; the archive may still have it
  */
-record InheritedWal(List<String> segments, Optional<Lsn> missingFrom) {
-    static final InheritedWal NONE = new InheritedWal(List.of(), Optional.empty());
-
-    InheritedWal {
-        segments = List.copyOf(segments);
-    }
+record InheritedWal(Set<String> segments, Optional<Lsn> missingFrom) {
+    static final InheritedWal NONE = new InheritedWal(Set.of(), Optional.empty());
 
     /**
      * Determines which WAL of earlier timelines may be missing from the archive.
@@ -29,24 +26,21 @@ record InheritedWal(List<String> segments, Optional<Lsn> missingFrom) {
      * @param own the primary's timeline
      * @param archivedUpTo the position up to which the archive is complete
      */
-    static InheritedWal of(List<String> names, TimelineHistory own, WalPosition archivedUpTo, long segmentBytes) {
+    static InheritedWal of(Collection<String> names, TimelineHistory own, WalPosition archivedUpTo, long segmentBytes) {
         if (own.forks().isEmpty()) {
             return NONE;
         }
         Lsn from = sharedWith(own, archivedUpTo);
         long begin = from.value() - Long.remainderUnsigned(from.value(), segmentBytes);
-        List<String> segments = names.stream()
+        Set<String> segments = names.stream()
                 .filter(name -> isEntirelyInHistory(own, name, segmentBytes))
                 .filter(name -> Long.compareUnsigned(
                                 WalSegments.start(name, segmentBytes).value(), begin)
                         >= 0)
-                .sorted(Comparator.comparing((String name) -> WalSegments.start(name, segmentBytes))
-                        .thenComparing(Comparator.naturalOrder()))
-                .toList();
+                .collect(Collectors.toCollection(WalNames::new));
         Lsn end = own.forks().get(own.forks().size() - 1).lsn();
-        Set<String> present = Set.copyOf(segments);
         for (long start = begin; Long.compareUnsigned(start + segmentBytes, end.value()) <= 0; start += segmentBytes) {
-            if (!present.contains(nameOf(own, new Lsn(start), segmentBytes))) {
+            if (!segments.contains(nameOf(own, new Lsn(start), segmentBytes))) {
                 return new InheritedWal(segments, Optional.of(new Lsn(start)));
             }
         }

@@ -24,6 +24,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Archives, on a standby, the WAL that the node had not archived while it was the primary. PostgreSQL's archiver is
@@ -45,6 +47,9 @@ public final class LateArchiving {
      * files.
      */
     private static final int MAX_FAILURES = 8;
+
+    /** The number of files that one pass considers. */
+    private static final int MAX_FILES = 10_000;
 
     /**
      * Queries the archiving parameters. With archive_mode "always" the archiver does this work, and with "off" it is
@@ -88,16 +93,20 @@ public final class LateArchiving {
     public List<String> poll(ServerSession session)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         new UnconfirmedWal(context).report();
-        List<Waiting> waiting = waiting(session);
+        boolean isPaused = unfinished.isEmpty()
+                && pause.filter(each -> !each.hasPassed()).isPresent()
+                && markedTimeline().equals(pausedAt);
+        List<Waiting> waiting =
+                waiting(session).limit(isPaused ? 1 : MAX_FILES).collect(Collectors.toCollection(ArrayList::new));
         putUnfinishedFirst(session, waiting);
         if (waiting.isEmpty()) {
             context.problems().report(TOPIC, List.of());
             return List.of();
         }
-        Optional<Timeline> marked = new ArchiveMark(context).read().map(WalPosition::timeline);
-        if (unfinished.isEmpty() && pause.filter(each -> !each.hasPassed()).isPresent() && marked.equals(pausedAt)) {
+        if (isPaused) {
             return List.of();
         }
+        Optional<Timeline> marked = markedTimeline();
         Deadline deadline = Deadline.in(LIMIT);
         int done = 0;
         Map<Waiting, String> failures = new LinkedHashMap<>();
@@ -113,7 +122,9 @@ public final class LateArchiving {
             failure.ifPresent(reason -> failures.put(file, reason));
             done += failure.isEmpty() ? 1 : 0;
         }
-        int left = waiting.size() - done;
+        long left = failures.isEmpty() || waiting.size() < MAX_FILES
+                ? waiting.size() - done
+                : waiting(session).count();
         pause = failures.isEmpty() ? Optional.empty() : Optional.of(Deadline.in(PAUSE));
         pausedAt = marked;
         context.problems()
@@ -125,6 +136,10 @@ public final class LateArchiving {
                                 .map(first -> problem(left, first.getKey(), first.getValue()))
                                 .toList());
         return eventsFor(done);
+    }
+
+    private Optional<Timeline> markedTimeline() throws IOException {
+        return new ArchiveMark(context).read().map(WalPosition::timeline);
     }
 
     /** Moves the file of an unfinished command to the front, or kills the command if that file is no longer wanted. */
@@ -143,25 +158,20 @@ public final class LateArchiving {
     }
 
     /** Returns the files to archive. Rescued files come first, because they are older. */
-    private List<Waiting> waiting(ServerSession session) throws IOException, SQLException {
+    private Stream<Waiting> waiting(ServerSession session) throws IOException, SQLException {
         rescued.deleteHeld();
-        List<Waiting> waiting = new ArrayList<>();
         Optional<Path> directory = rescued.directory();
-        if (directory.isPresent()) {
-            waiting.addAll(waitingIn(directory.get(), true, session));
-        }
-        waiting.addAll(waitingIn(context.files().wal(), false, session));
-        return waiting;
+        return Stream.concat(
+                directory.isPresent() ? waitingIn(directory.get(), true, session) : Stream.empty(),
+                waitingIn(context.files().wal(), false, session));
     }
 
-    private static List<Waiting> waitingIn(Path directory, boolean isRescued, ServerSession session)
+    private static Stream<Waiting> waitingIn(Path directory, boolean isRescued, ServerSession session)
             throws IOException, SQLException {
-        List<String> names = new WalSegments(directory).unarchived();
-        return names.isEmpty() || !isWanted(session, isRescued)
-                ? List.of()
-                : names.stream()
-                        .map(name -> new Waiting(directory, name, isRescued))
-                        .toList();
+        WalSegments segments = new WalSegments(directory);
+        return segments.firstUnarchived(name -> true).isEmpty() || !isWanted(session, isRescued)
+                ? Stream.empty()
+                : segments.backlog().map(name -> new Waiting(directory, name, isRescued));
     }
 
     private static boolean isWanted(ServerSession session, boolean isRescued) throws SQLException {
@@ -249,7 +259,7 @@ public final class LateArchiving {
                 && mark.get().lsn().isAfter(WalSegments.start(name, bytes));
     }
 
-    private static String problem(int count, Waiting first, String failure) {
+    private static String problem(long count, Waiting first, String failure) {
         return "could not archive the WAL left over from when this node was primary (files: " + count
                 + ", the first is " + first.name() + "), so recovery from an earlier base backup may end there: "
                 + failure + "; archiving is retried every minute, and "

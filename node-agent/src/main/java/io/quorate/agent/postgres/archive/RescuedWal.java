@@ -1,19 +1,22 @@
 package io.quorate.agent.postgres.archive;
 
+import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.Volume;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.format.WalPage;
 import io.quorate.agent.postgres.wal.TimelineHistory;
+import io.quorate.agent.postgres.wal.WalNames;
 import io.quorate.agent.postgres.wal.WalSegments;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,10 +54,9 @@ public final class RescuedWal {
     public void hold(TimelineHistory sourceHistory, long segmentBytes, Deadline deadline) {
         try {
             deleteHeld();
-            List<String> names = wal.unarchived().stream()
-                    .filter(name -> name.matches(WalSegments.NAME)
-                            && InheritedWal.isEntirelyInHistory(sourceHistory, name, segmentBytes))
-                    .toList();
+            Set<String> names = wal.unarchived()
+                    .filter(name -> WalNames.isSegment(name)
+                            && InheritedWal.isEntirelyInHistory(sourceHistory, name, segmentBytes));
             Deadline copying = deadline.atMost(COPY_TIMEOUT);
             for (String name : names) {
                 hold(name, copying);
@@ -94,21 +96,33 @@ public final class RescuedWal {
         try {
             Optional<Path> directory = system.map(this::directoryOf);
             if (Files.exists(held) && directory.isPresent()) {
-                for (String name : new WalSegments(held).names()) {
-                    if (!wal.exists(name) && isComplete(held.resolve(name))) {
-                        new WalSegments(directory.get()).enqueue(context.writer(), name);
-                        context.writer()
-                                .rename(held.resolve(name), directory.get().resolve(name));
-                    } else if (wal.exists(name)
-                            && isComplete(context.files().wal().resolve(name))) {
-                        // pg_rewind keeps the segments since the last common checkpoint, but not their status files.
-                        wal.enqueue(context.writer(), name);
-                    }
-                }
+                moveRemovedTo(directory.get());
             }
             deleteHeld();
         } catch (IOException e) {
             warn(e);
+        }
+    }
+
+    /** Flushes each directory only once, because the rewind waits for this, and there can be very many segments. */
+    private void moveRemovedTo(Path directory) throws IOException {
+        Set<String> removed = new WalNames();
+        Set<String> kept = new WalNames();
+        for (String name : new WalSegments(held).names()) {
+            if (!wal.exists(name) && isComplete(held.resolve(name))) {
+                removed.add(name);
+            } else if (wal.exists(name) && isComplete(context.files().wal().resolve(name))) {
+                kept.add(name);
+            }
+        }
+        // pg_rewind keeps the segments since the last common checkpoint, but not their status files.
+        wal.enqueueAll(context.writer(), kept);
+        if (!removed.isEmpty()) {
+            new WalSegments(directory).enqueueAll(context.writer(), removed);
+            for (String name : removed) {
+                Files.move(held.resolve(name), directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+            }
+            DurableFiles.syncDirectory(directory);
         }
     }
 

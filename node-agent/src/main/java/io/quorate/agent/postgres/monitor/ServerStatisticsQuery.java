@@ -34,7 +34,7 @@ public final class ServerStatisticsQuery {
      */
     private static final String ARCHIVER = "SELECT current_setting('archive_mode') = 'always'"
             + " OR current_setting('archive_mode') = 'on' AND NOT pg_is_in_recovery(),"
-            + " (SELECT count(*) FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready'),"
+            + " (SELECT count(*) FROM pg_ls_dir('pg_wal/archive_status') name WHERE name LIKE '%.ready'),"
             + " last_failed_time IS NOT NULL AND last_failed_time > COALESCE(last_archived_time, '-infinity'),"
             + " last_failed_wal"
             + " FROM pg_stat_archiver";

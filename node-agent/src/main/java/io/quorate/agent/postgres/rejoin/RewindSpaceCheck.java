@@ -7,8 +7,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
-import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Checks that there is enough disk space for what a rewind copies. That is all WAL that the source has, even WAL that
@@ -24,18 +24,19 @@ final class RewindSpaceCheck {
     /** Returns the size of the WAL that will be copied. */
     static long require(ServerContext context, ServerSession source) throws IOException, SQLException, OperationFailed {
         Path wal = context.files().wal().toRealPath();
-        long missing = 0;
-        for (List<Optional<String>> segment : source.rows(SEGMENTS)) {
+        AtomicLong missing = new AtomicLong();
+        source.visitRows(SEGMENTS, segment -> {
             boolean isHere = Files.exists(wal.resolve(segment.get(0).orElseThrow()));
-            missing += isHere ? 0 : Long.parseLong(segment.get(1).orElse("0"));
-        }
+            missing.addAndGet(isHere ? 0 : Long.parseLong(segment.get(1).orElse("0")));
+            return true;
+        });
         DiskSpaceCheck space = new DiskSpaceCheck();
-        space.add(wal, missing);
+        space.add(wal, missing.get());
         space.add(context.settings().reserved());
         Optional<String> shortage = space.shortage();
         if (shortage.isPresent()) {
             throw new OperationFailed("not enough disk space for the WAL that pg_rewind copies: " + shortage.get());
         }
-        return missing;
+        return missing.get();
     }
 }

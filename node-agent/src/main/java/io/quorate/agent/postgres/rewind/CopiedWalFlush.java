@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.rewind;
 
 import io.quorate.agent.os.DaemonThreads;
+import io.quorate.agent.postgres.wal.WalNames;
 import io.quorate.agent.postgres.wal.WalSegments;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,7 +10,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -25,6 +25,9 @@ import java.util.concurrent.TimeoutException;
 final class CopiedWalFlush implements AutoCloseable {
     private static final Duration POLL = Duration.ofMillis(100);
 
+    /** A directory with more files is listed correspondingly less often. */
+    private static final int FILES_PER_POLL = 1000;
+
     /** Flushes one file to disk. */
     @FunctionalInterface
     interface Sync {
@@ -35,7 +38,7 @@ final class CopiedWalFlush implements AutoCloseable {
     private final long segmentBytes;
     private final Sync sync;
     private final Instant start = Instant.now();
-    private final Set<String> flushed = new HashSet<>();
+    private final Set<String> flushed = new WalNames();
     private final CountDownLatch closed = new CountDownLatch(1);
     private final FutureTask<Boolean> task = new FutureTask<>(this::flushUntilClosed);
 
@@ -52,8 +55,10 @@ final class CopiedWalFlush implements AutoCloseable {
     }
 
     private boolean flushUntilClosed() throws IOException, InterruptedException {
-        while (!closed.await(POLL.toMillis(), TimeUnit.MILLISECONDS)) {
-            for (String name : new WalSegments(wal).names()) {
+        Set<String> names = Set.of();
+        while (!closed.await(POLL.toMillis() * (1 + names.size() / FILES_PER_POLL), TimeUnit.MILLISECONDS)) {
+            names = new WalSegments(wal).names();
+            for (String name : names) {
                 if (closed.getCount() > 0 && !flushed.contains(name) && flushIfCopied(wal.resolve(name))) {
                     flushed.add(name);
                 }

@@ -16,6 +16,7 @@ import io.quorate.agent.postgres.wal.WalSegments;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Runs pg_rewind once, and restores the files of Quorate that it removes or replaces. The data directory must be marked as unfinished. */
@@ -53,7 +54,7 @@ public final class RewindProgram {
             throws IOException, OperationFailed, InterruptedException {
         context.fence().restore();
         WalSegments wal = new WalSegments(context.files().wal());
-        List<String> unarchived = wal.unarchived();
+        Set<String> unarchived = wal.unarchived();
         TransferProgress progress = new TransferProgress(note);
         AtomicBoolean hasBegunChanges = new AtomicBoolean();
         Deadline deadline = Deadline.afterIdleProgram(stallLimit).extendedBy(() -> {

@@ -6,6 +6,7 @@ import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.fetch.ArchiveReader;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.TimelineHistory;
+import io.quorate.agent.postgres.wal.WalNames;
 import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
@@ -21,7 +22,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
 /** Lists the WAL that the source server of a rewind has at one moment, and fetches segments from it. Segments are identified by number. */
@@ -34,7 +34,7 @@ public final class SourceWal {
     private final TimelineHistory history;
     private final long segmentBytes;
     private final Lsn flushed;
-    private final Set<String> names;
+    private final Set<String> names = new WalNames();
     private final Optional<Lsn> reservedFrom;
     private Consumer<String> progress = text -> {};
 
@@ -49,9 +49,10 @@ public final class SourceWal {
         this.history = historyOf(session);
         this.segmentBytes = WalSegments.segmentSize(session);
         this.flushed = flushPosition();
-        this.names = session.rows("SELECT pg_ls_dir('pg_wal', true, false)").stream()
-                .flatMap(row -> row.get(0).stream())
-                .collect(Collectors.toSet());
+        session.visitRows("SELECT pg_ls_dir('pg_wal', true, false)", row -> {
+            row.get(0).filter(WalNames::isSegment).ifPresent(names::add);
+            return true;
+        });
         this.reservedFrom = session
                 .rows(
                         "SELECT restart_lsn::text FROM pg_replication_slots"

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.Optional;
 
 /**
@@ -23,8 +22,7 @@ public record LastWalPage(WalPosition start) {
         if (Files.notExists(wal)) {
             return Optional.empty();
         }
-        for (String name : new WalSegments(wal)
-                .names().stream().sorted(Comparator.reverseOrder()).toList()) {
+        for (String name : new WalSegments(wal).names().newestFirst()) {
             long first = WalSegments.start(name, segmentBytes).value();
             try (FileChannel file = FileChannel.open(wal.resolve(name))) {
                 for (long offset = segmentBytes - PAGE; offset >= 0; offset -= PAGE) {

@@ -6,15 +6,18 @@ import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.sql.SQLException;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -28,14 +31,16 @@ public final class WalSegments {
 
     private static final long BYTES_OF_FIRST_COUNTER = 1L << 32;
     private static final String STATUS = "archive_status";
-    private static final String READY = ".ready";
+    static final String READY = ".ready";
     private static final String DONE = ".done";
 
     /**
      * Marks an unarchived file that is withheld from the archiver. PostgreSQL ignores this suffix, and does not recycle
      * a file without {@code .done}.
      */
-    private static final String HELD = ".held";
+    static final String HELD = ".held";
+
+    private static final Pattern WITH_TIMELINE = Pattern.compile("[0-9A-F]{8}");
 
     private final Path directory;
 
@@ -50,10 +55,12 @@ public final class WalSegments {
 
     /** Returns the size of the segment files, or empty if there is no complete one. A segment has a power of two of at least 1 MB. */
     public Optional<Long> storedSegmentSize() throws IOException {
-        return names().stream()
-                .map(name -> directory.resolve(name).toFile().length())
-                .filter(size -> size >= 1 << 20 && Long.bitCount(size) == 1)
-                .findAny();
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.filter(file -> WalNames.isSegment(String.valueOf(file.getFileName())))
+                    .map(file -> file.toFile().length())
+                    .filter(size -> size >= 1 << 20 && Long.bitCount(size) == 1)
+                    .findAny();
+        }
     }
 
     /**
@@ -71,8 +78,12 @@ public final class WalSegments {
      * Returns true if the directory has the WAL from the given LSN onward. The segments are assumed to be contiguous.
      */
     public boolean reachBackTo(Lsn start, long segmentBytes) throws IOException {
-        String first = firstSegmentNumber();
-        return !first.isEmpty() && first.compareTo(segmentNumber(start, segmentBytes)) <= 0;
+        String wanted = segmentNumber(start, segmentBytes);
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.map(file -> String.valueOf(file.getFileName()))
+                    .anyMatch(name -> WalNames.isSegment(name)
+                            && name.substring(SEGMENT_NUMBER_OFFSET).compareTo(wanted) <= 0);
+        }
     }
 
     /** Returns the LSN at which the named segment begins. */
@@ -120,23 +131,65 @@ public final class WalSegments {
      * Returns the names of the existing files that are queued for the archiver or withheld from it, in the archiver's
      * order: history files first, then oldest first.
      */
-    public List<String> unarchived() throws IOException {
-        Path status = directory.resolve(STATUS);
-        if (Files.notExists(status)) {
-            return List.of();
-        }
-        try (Stream<Path> files = Files.list(status)) {
-            return files.map(file -> String.valueOf(file.getFileName()))
-                    .filter(name -> name.endsWith(READY) || name.endsWith(HELD))
-                    .map(name -> name.substring(0, name.lastIndexOf('.')))
-                    .distinct()
-                    // A checkpoint may have queued a withheld file, and the archiver may have archived it since.
-                    .filter(name -> isReady(name) || !isArchived(name))
-                    .filter(name -> Files.exists(directory.resolve(name)))
-                    .sorted(Comparator.comparing((String name) -> !name.endsWith(".history"))
-                            .thenComparing(Comparator.naturalOrder()))
-                    .toList();
-        }
+    public WalNames unarchived() throws IOException {
+        return scan().now().marked().filter(this::isUnarchived);
+    }
+
+    /**
+     * Works like {@link #unarchived} for periodic checks, and examines a file only when the stream reaches it. Behind a
+     * long backlog, it can lack the files that PostgreSQL has queued recently; see {@link ArchiveStatusScan}.
+     */
+    public Stream<String> backlog() throws IOException {
+        return scan().recent().marked().stream().filter(this::isUnarchived);
+    }
+
+    /** Returns the part of the {@link #backlog} that belongs to earlier timelines. */
+    public Stream<String> backlogBefore(Timeline timeline) throws IOException {
+        String first = String.format("%08X", timeline.number());
+        return scan().recent().marked().stream()
+                .takeWhile(name -> name.endsWith(TimelineHistory.SUFFIX) || name.compareTo(first) < 0)
+                .filter(name -> isBefore(name, timeline) && isUnarchived(name));
+    }
+
+    /** Returns whether the file belongs to an earlier timeline. */
+    public static boolean isBefore(String name, Timeline timeline) {
+        return WITH_TIMELINE.matcher(name).lookingAt() && timeline.isAfter(timeline(name));
+    }
+
+    /** Returns the unarchived files that the agent has withheld. */
+    public WalNames withheld() throws IOException {
+        return scan().recent().withheld().filter(this::isUnarchived);
+    }
+
+    /**
+     * Returns the first unarchived file that satisfies the condition. PostgreSQL queues its files in order, so an earlier
+     * listing can supply that file. An empty result always comes from a new listing.
+     */
+    public Optional<String> firstUnarchived(Predicate<String> condition) throws IOException {
+        Predicate<String> isWanted = condition.and(this::isUnarchived);
+        Optional<String> known = scan().reusable()
+                .flatMap(listing -> listing.marked().stream().filter(isWanted).findFirst());
+        return known.isPresent()
+                ? known
+                : scan().now().marked().stream().filter(isWanted).findFirst();
+    }
+
+    /** Makes the next check list the directory again, because files have been queued out of order. */
+    public void invalidateListing() {
+        scan().invalidate();
+    }
+
+    private ArchiveStatusScan scan() {
+        return ArchiveStatusScan.of(directory.resolve(STATUS));
+    }
+
+    /** Returns whether the file exists, and is queued or withheld. */
+    public boolean isUnarchived(String name) {
+        // A checkpoint may have queued a withheld file, and the archiver may have archived it since. The last test
+        // finds a
+        // file that another thread has queued during the others.
+        return (isReady(name) || (Files.exists(status(name, HELD)) && !isArchived(name)) || isReady(name))
+                && exists(name);
     }
 
     public boolean isArchived(String name) {
@@ -169,12 +222,37 @@ public final class WalSegments {
 
     /** Queues the file for the archiver, even if it was marked as archived. */
     public void enqueue(DurableFiles writer, String name) throws IOException {
-        setStatus(writer, name, READY);
+        try {
+            setStatus(writer, name, READY);
+        } finally {
+            invalidateListing();
+        }
+    }
+
+    /** Queues many files with one flush of the directory. No server may be using the directory. */
+    public void enqueueAll(DurableFiles writer, Set<String> names) throws IOException {
+        if (names.isEmpty()) {
+            return;
+        }
+        writer.makeDirectory(directory.resolve(STATUS));
+        for (String name : names) {
+            if (!isReady(name)) {
+                writer.writeForThisRun(status(name, READY), "");
+            }
+            Files.deleteIfExists(status(name, DONE));
+            Files.deleteIfExists(status(name, HELD));
+        }
+        invalidateListing();
+        DurableFiles.syncDirectory(directory.resolve(STATUS));
     }
 
     /** Marks a file as unarchived, but keeps it out of the archiver's queue. */
     public void withhold(DurableFiles writer, String name) throws IOException {
-        setStatus(writer, name, HELD);
+        try {
+            setStatus(writer, name, HELD);
+        } finally {
+            invalidateListing();
+        }
     }
 
     /** Marks a queued or withheld file as archived. */
@@ -188,10 +266,9 @@ public final class WalSegments {
      *
      * @param names the files that were unarchived on this node before the rewind
      */
-    public void correctStatusAfterRewind(DurableFiles writer, List<String> names) throws IOException {
-        Set<String> own = Set.copyOf(names);
+    public void correctStatusAfterRewind(DurableFiles writer, Set<String> names) throws IOException {
         for (String name : unarchived()) {
-            if (!own.contains(name)) {
+            if (!names.contains(name)) {
                 setArchived(writer, name);
             }
         }
@@ -231,11 +308,19 @@ public final class WalSegments {
         return directory.resolve(STATUS).resolve(name + suffix);
     }
 
-    public List<String> names() throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.map(file -> String.valueOf(file.getFileName()))
-                    .filter(name -> name.matches(NAME))
-                    .toList();
+    /** Returns the names of all segments. */
+    public WalNames names() throws IOException {
+        WalNames names = new WalNames();
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
+            for (Path file : files) {
+                String name = String.valueOf(file.getFileName());
+                if (WalNames.isSegment(name)) {
+                    names.addListed(name, directory);
+                }
+            }
+        } catch (DirectoryIteratorException e) {
+            throw e.getCause();
         }
+        return names;
     }
 }

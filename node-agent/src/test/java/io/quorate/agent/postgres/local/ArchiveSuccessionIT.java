@@ -519,7 +519,7 @@ class ArchiveSuccessionIT {
     }
 
     private static List<String> segmentsOf(TestServer node) throws IOException {
-        return new WalSegments(node.settings().data().resolve("pg_wal")).names();
+        return List.copyOf(new WalSegments(node.settings().data().resolve("pg_wal")).names());
     }
 
     private WalPosition serveAndBackUp(String command) throws IOException {
@@ -547,7 +547,7 @@ class ArchiveSuccessionIT {
     }
 
     private static List<String> unarchivedOf(TestServer node) throws IOException {
-        return new WalSegments(node.settings().data().resolve("pg_wal")).unarchived();
+        return List.copyOf(new WalSegments(node.settings().data().resolve("pg_wal")).unarchived());
     }
 
     private void awaitOwnHistory() {

@@ -43,7 +43,7 @@ class LateArchivingIT {
         a.execute("SELECT pg_switch_wal()");
         a.done(a.server().stopFast(TestServers.OPERATION_LIMIT));
         a.done(a.server().startFenced(TestServers.OPERATION_LIMIT));
-        left = wal().unarchived();
+        left = List.copyOf(wal().unarchived());
         assertThat(left).contains("00000002.history").hasSizeGreaterThan(1);
     }
 
@@ -96,7 +96,7 @@ class LateArchivingIT {
         assertThat(a.server().problems())
                 .anySatisfy(problem -> assertThat(problem)
                         .contains("could not archive", "the first is 00000002.history", "exited with code 1"));
-        assertThat(wal().unarchived()).isEqualTo(left);
+        assertThat(wal().unarchived()).containsExactlyElementsOf(left);
     }
 
     @Test

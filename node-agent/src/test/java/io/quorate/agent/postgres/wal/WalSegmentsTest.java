@@ -5,10 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileOwner;
 import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.Timeline;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -58,7 +62,7 @@ class WalSegmentsTest {
             Files.createFile(status.resolve(name + ".ready"));
         }
         Files.createFile(status.resolve("000000010000000000000001.ready"));
-        assertThat(segments.unarchived()).isEqualTo(left);
+        assertThat(segments.unarchived()).containsExactlyElementsOf(left);
 
         for (String name : left) {
             Files.move(status.resolve(name + ".ready"), status.resolve(name + ".done"));
@@ -67,9 +71,54 @@ class WalSegmentsTest {
         String ofSource = "000000040000000000000006";
         Files.createFile(directory.resolve(ofSource));
         Files.createFile(status.resolve(ofSource + ".ready"));
-        segments.correctStatusAfterRewind(DurableFiles.ownedBy(FileOwner.of(directory)), left);
+        segments.correctStatusAfterRewind(DurableFiles.ownedBy(FileOwner.of(directory)), Set.copyOf(left));
 
         assertThat(segments.isArchived(ofSource)).isTrue();
-        assertThat(segments.unarchived()).isEqualTo(left.subList(0, 2));
+        assertThat(segments.unarchived()).containsExactlyElementsOf(left.subList(0, 2));
+    }
+
+    @Test
+    void names_are_kept_in_the_order_of_the_archiver() {
+        List<String> ordered = List.of(
+                "00000002.history",
+                "0000000100000000000000FF",
+                "0000000100000000000000FF.00000028.backup",
+                "000000010000000000000100.partial",
+                "000000010000000000000FFF",
+                "000000010000000100000000",
+                "000000020000000000000001",
+                "x");
+        WalNames names = new WalNames();
+        ordered.stream().sorted(Comparator.reverseOrder()).forEach(names::add);
+        assertThat(names.addAll(ordered)).isFalse();
+        assertThat(names).containsExactlyElementsOf(ordered).isEqualTo(Set.copyOf(ordered));
+        assertThat(names.contains("000000010000000000000100")).isFalse();
+        assertThat(names.newestFirst()).startsWith("x", ordered.get(6), ordered.get(5), ordered.get(4));
+    }
+
+    @Test
+    void a_reused_listing_hides_neither_progress_nor_new_files() throws IOException {
+        Path status = Files.createDirectory(directory.resolve("archive_status"));
+        List<String> names = IntStream.range(0, 2000)
+                .mapToObj(number -> WalSegments.name(new Timeline(1), new Lsn(number * SEGMENT), SEGMENT))
+                .toList();
+        for (String name : names) {
+            Files.createLink(status.resolve(name + ".ready"), Files.createFile(directory.resolve(name)));
+        }
+        WalSegments segments = new WalSegments(directory);
+        ArchiveStatusScan.Listing listing = ArchiveStatusScan.of(status).now();
+        assertThat(ArchiveStatusScan.of(status).reusable().isPresent()
+                        || listing.expiry().hasPassed())
+                .isTrue();
+
+        Files.move(status.resolve(names.get(0) + ".ready"), status.resolve(names.get(0) + ".done"));
+        assertThat(segments.firstUnarchived(name -> true)).contains(names.get(1));
+        new WalSegments(directory).withhold(DurableFiles.ofAgent(), names.get(0));
+        assertThat(segments.withheld()).containsExactly(names.get(0));
+
+        String later = "000000020000000900000000";
+        Files.createLink(status.resolve(later + ".ready"), Files.createFile(directory.resolve(later)));
+        assertThat(segments.firstUnarchived(later::equals)).contains(later);
+        assertThat(segments.backlogBefore(new Timeline(2)).toList()).isEqualTo(names);
     }
 }
