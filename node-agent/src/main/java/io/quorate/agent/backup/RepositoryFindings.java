@@ -7,6 +7,7 @@ import io.quorate.agent.backup.model.RepositoryHealth.Detected;
 import io.quorate.agent.backup.model.StoredBackup;
 import io.quorate.agent.observation.BackupAlarm;
 import io.quorate.agent.observation.RepositoryReport;
+import io.quorate.agent.os.NameList;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
 import java.time.Instant;
@@ -21,6 +22,7 @@ import java.util.stream.Collectors;
 /** The alarms and notes that result from an inspection of the backup repository. This class has no side effects. */
 record RepositoryFindings(Map<BackupAlarm, String> alarms, List<Remark> notes) {
     private static final int MAX_GAPS_NAMED = 3;
+    private static final int MAX_BACKUPS_NAMED = 20;
 
     /**
      * Derives the alarms and notes from an inspection.
@@ -38,7 +40,9 @@ record RepositoryFindings(Map<BackupAlarm, String> alarms, List<Remark> notes) {
                 && health.damage().isPresent()
                 && health.incomplete().contains(all.get(all.size() - 1).label());
         if (!health.incomplete().isEmpty() && !isNewestIncomplete) {
-            alarms.put(BackupAlarm.BACKUP_INCOMPLETE, String.join(", ", health.incomplete()));
+            NameList labels = new NameList(MAX_BACKUPS_NAMED);
+            health.incomplete().forEach(labels::add);
+            alarms.put(BackupAlarm.BACKUP_INCOMPLETE, labels.toString());
         }
         all.stream()
                 .filter(backup -> backup.isInFuture(now))

@@ -1,25 +1,20 @@
 package io.quorate.agent.backup.engine;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.agent.backup.model.RepositoryContents;
 import io.quorate.agent.backup.model.StoredBackup;
 import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.agent.postgres.wal.WalSegments;
-import io.quorate.consensus.model.Lsn;
-import io.quorate.consensus.model.WalPosition;
-import java.io.IOException;
-import java.time.DateTimeException;
-import java.time.Instant;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -60,12 +55,6 @@ public record BackupInfo(
     /** The annotation of an intact backup whose subsequent WAL a verification cannot replay. It makes the primary take a later backup. */
     static final String UNVERIFIABLE = "quorate-unverifiable";
 
-    /**
-     * The status codes for "ok", "missing stanza path", "no valid backups" and "missing stanza data". Any other code is an error, although
-     * pgBackRest exits with 0.
-     */
-    private static final Set<Integer> READABLE = Set.of(0, 1, 2, 3);
-
     /** Why a backup is damaged, in the order in which the reasons are reported. */
     public enum Damage {
         MISSING_FILES("has missing or truncated files in the repository"),
@@ -94,7 +83,7 @@ public record BackupInfo(
     /**
      * The details of a backup that only the repository inspection needs.
      *
-     * @param references the labels of the prior backups that hold some of its files
+     * @param references the prior backups that hold some of its files
      * @param pageErrors the files with invalid page checksums; known only for the one backup that was requested
      * @param markedFiles the files of this backup in which verification has found invalid page checksums
      * @param isUnverifiable whether the backup has the annotation {@link #UNVERIFIABLE}
@@ -102,7 +91,7 @@ public record BackupInfo(
     public record Details(
             Optional<String> startSegment,
             Optional<String> stopSegment,
-            List<String> references,
+            References references,
             List<String> pageErrors,
             List<String> markedFiles,
             boolean isUnverifiable,
@@ -123,11 +112,29 @@ public record BackupInfo(
         }
     }
 
+    /**
+     * Positions in the list of backups. An incremental backup can refer to all its predecessors since the full backup, so
+     * each takes only one bit.
+     *
+     * @param first the position for which the first bit stands
+     */
+    record References(int first, BitSet bits) {
+        static References of(BitSet positions) {
+            int first = Math.max(0, positions.nextSetBit(0));
+            return new References(first, positions.get(first, positions.length()));
+        }
+
+        IntStream positions() {
+            return bits.stream().map(bit -> first + bit);
+        }
+    }
+
     public BackupInfo {
         systems = List.copyOf(systems);
         backups = List.copyOf(backups);
         tablespaces = Map.copyOf(tablespaces);
-        details = Map.copyOf(details);
+        // Map.copyOf is slow for many labels, whose hash codes are close together.
+        details = Collections.unmodifiableMap(new HashMap<>(details));
     }
 
     public boolean hasStanza() {
@@ -172,8 +179,14 @@ public record BackupInfo(
         return detailsOf(label).flatMap(each -> each.pageErrors().stream()).toList();
     }
 
+    private Stream<String> referencedLabels(Details backup) {
+        return backup.references()
+                .positions()
+                .mapToObj(position -> backups.get(position).label());
+    }
+
     List<String> filesThatFailedVerification(String label) {
-        return Stream.concat(Stream.of(label), detailsOf(label).flatMap(each -> each.references().stream()))
+        return Stream.concat(Stream.of(label), detailsOf(label).flatMap(this::referencedLabels))
                 .flatMap(this::detailsOf)
                 .flatMap(each -> each.markedFiles().stream())
                 .distinct()
@@ -181,11 +194,15 @@ public record BackupInfo(
     }
 
     /** Returns the same information with these backups marked as damaged. Damaged files also affect the backups that refer to them. */
-    public BackupInfo with(Damage damage, Collection<String> labels) {
+    public BackupInfo with(Damage damage, Collection<String> damaged) {
+        if (damaged.isEmpty()) {
+            return this;
+        }
+        Set<String> labels = new HashSet<>(damaged);
         Map<String, Details> changed = new HashMap<>(details);
         changed.replaceAll((label, each) -> labels.contains(label)
                         || (damage != Damage.MISSING_WAL
-                                && each.references().stream().anyMatch(labels::contains))
+                                && referencedLabels(each).anyMatch(labels::contains))
                 ? each.with(damage)
                 : each);
         List<StoredBackup> marked = backups.stream()
@@ -235,140 +252,9 @@ public record BackupInfo(
         return present().stream().reduce((earlier, later) -> later);
     }
 
-    /**
-     * Parses the output of {@code pgbackrest info}.
-     *
-     * @param json the output of {@code pgbackrest info --repo=1 --output=json} for one stanza
-     * @throws IOException if the output has an unexpected format, or reports that the repository cannot be read
-     */
-    static BackupInfo parse(String json) throws IOException {
-        JsonNode stanza = stanza(json);
-        Map<Integer, Long> systems = new TreeMap<>();
-        stanza.path("db")
-                .forEach(each -> systems.put(
-                        each.path("id").asInt(), each.path("system-id").asLong()));
-        int present = systems.keySet().stream().reduce(0, Math::max);
-        List<StoredBackup> backups = new ArrayList<>();
-        Map<String, String> tablespaces = new HashMap<>();
-        Map<String, Details> details = new HashMap<>();
-        boolean areAllOwn = true;
-        for (JsonNode backup : stanza.path("backup")) {
-            areAllOwn &= backup.path("annotation").has(CREATOR_ANNOTATION);
-            backups.add(backup(backup, systems.getOrDefault(database(backup), 0L), database(backup) != present));
-            details.put(backup.path("label").asText(), details(backup));
-            backup.path("tablespace")
-                    .forEach(each -> tablespaces.put(
-                            each.path("oid").asText(), each.path("destination").asText()));
-        }
-        Optional<String> last = Optional.empty();
-        Optional<String> archiveId = Optional.empty();
-        for (JsonNode archive : stanza.path("archive")) {
-            if (database(archive) == present) {
-                last = segment(archive.path("max"));
-                archiveId = Optional.of(archive.path("id").asText()).filter(id -> id.matches("[0-9.]+-[0-9]+"));
-            }
-        }
-        List<String> marked = details.entrySet().stream()
-                .filter(each -> !each.getValue().markedFiles().isEmpty())
-                .map(Map.Entry::getKey)
-                .toList();
-        return new BackupInfo(List.copyOf(systems.values()), backups, last, areAllOwn, tablespaces, archiveId, details)
-                .with(Damage.FAILED_VERIFICATION, marked);
-    }
-
-    /**
-     * Parses the details of one backup. pgBackRest also sets "error" for a backup that refers to a file with page
-     * errors in a prior backup.
-     */
-    private static Details details(JsonNode backup) {
-        String marked = backup.path("annotation").path(DAMAGED).asText("").strip();
-        String failed = backup.path("annotation").path(FAILED).asText("");
-        Set<Damage> damage = new HashSet<>();
-        Stream.of(Damage.values())
-                .filter(each -> each.isClearedByVerification() && each.name().equals(failed))
-                .forEach(damage::add);
-        if (backup.path("error").asBoolean()) {
-            damage.add(Damage.PAGE_CHECKSUMS);
-        }
-        return new Details(
-                segment(backup.path("archive").path("start")),
-                segment(backup.path("archive").path("stop")),
-                texts(backup.path("reference")),
-                texts(backup.path("error-list")),
-                marked.isEmpty() ? List.of() : List.of(marked.split(" +", -1)),
-                backup.path("annotation").has(UNVERIFIABLE),
-                Stream.of(backup.path("annotation").path(SERVERS).asText("").split(",", -1))
-                        .filter(address -> address.matches(".+:[0-9]{1,5}"))
-                        .toList(),
-                Set.copyOf(damage));
-    }
-
     boolean isUnverifiable(String label) {
         return Optional.ofNullable(details.get(label))
                 .filter(Details::isUnverifiable)
                 .isPresent();
-    }
-
-    private static List<String> texts(JsonNode array) {
-        List<String> all = new ArrayList<>();
-        array.forEach(each -> all.add(each.asText()));
-        return List.copyOf(all);
-    }
-
-    private static JsonNode stanza(String json) throws IOException {
-        JsonNode all = new ObjectMapper().readTree(json);
-        if (!all.isArray()) {
-            throw new IOException("unexpected output from pgbackrest info: expected a list of stanzas");
-        }
-        List<JsonNode> statuses = new ArrayList<>();
-        all.path(0).path("repo").forEach(repository -> statuses.add(repository.path("status")));
-        if (statuses.isEmpty()) {
-            statuses.add(all.path(0).path("status"));
-        }
-        for (JsonNode status : statuses) {
-            if (!READABLE.contains(status.path("code").asInt())) {
-                throw new IOException("pgbackrest could not read the repository: "
-                        + status.path("message").asText().lines().findFirst().orElse(""));
-            }
-        }
-        return all.path(0);
-    }
-
-    private static int database(JsonNode entry) {
-        return entry.path("database").path("id").asInt();
-    }
-
-    private static StoredBackup backup(JsonNode backup, long system, boolean isFormer) throws IOException {
-        String lsn = backup.path("lsn").path("stop").asText("");
-        Optional<WalPosition> end = segment(backup.path("archive").path("stop"))
-                .filter(name -> lsn.matches("[0-9A-F]{1,8}/[0-9A-F]{1,8}"))
-                .map(name -> new WalPosition(WalSegments.timeline(name), Lsn.parse(lsn)));
-        return new StoredBackup(
-                backup.path("label").asText(),
-                backup.path("type").asText(),
-                system,
-                isFormer,
-                time(backup, "start"),
-                time(backup, "stop"),
-                end,
-                backup.path("info").path("size").asLong(),
-                backup.path("info").path("repository").path("delta").asLong(),
-                !details(backup).damage().isEmpty());
-    }
-
-    private static Optional<String> segment(JsonNode name) {
-        return Optional.of(name.asText("")).filter(text -> text.matches(WalSegments.NAME));
-    }
-
-    private static Instant time(JsonNode backup, String which) throws IOException {
-        JsonNode seconds = backup.path("timestamp").path(which);
-        try {
-            return Instant.ofEpochSecond(seconds.asLong());
-        } catch (DateTimeException e) {
-            throw new IOException(
-                    "invalid value " + seconds + " for a backup's " + which
-                            + " time in the output of pgbackrest info: expected a timestamp",
-                    e);
-        }
     }
 }

@@ -104,7 +104,15 @@ public final class PgBackRest {
             throws IOException, OperationFailed, InterruptedException {
         List<String> all = new ArrayList<>(more);
         all.add("--output=json");
-        return query("info", all, outputFile -> BackupInfo.parse(Files.readString(outputFile)), deadline);
+        return query(
+                "info",
+                all,
+                outputFile -> {
+                    try (InputStream json = Files.newInputStream(outputFile)) {
+                        return BackupInfoReader.read(json);
+                    }
+                },
+                deadline);
     }
 
     /** Returns the contents of the repository, and throws {@link StanzaMissing} if the stanza does not exist. */
@@ -130,6 +138,9 @@ public final class PgBackRest {
                 "backup/" + plan.stanza(),
                 (path, bytes, modified) -> {
                     String[] parts = path.split("/", 3);
+                    if (!info.details().containsKey(parts[0])) {
+                        return;
+                    }
                     if (parts.length == 3) {
                         sizes.merge(parts[0], bytes, Long::sum);
                     } else if (parts.length == 2 && parts[1].startsWith("backup.manifest") && bytes > 0) {

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.StreamSupport;
 
 /**
  * Determines what restored data contains and what it lacks. Clients are waiting during this time, so the amount of WAL
@@ -75,7 +76,7 @@ final class RecoveryReport {
             }
         }
         for (Path database : databases) {
-            if (!entries(database, "*_init").isEmpty()) {
+            if (count(database, "*_init") > 0) {
                 return Optional.of(
                         "unlogged tables are empty after a restore: neither backups nor WAL contain their rows");
             }
@@ -85,7 +86,7 @@ final class RecoveryReport {
 
     /** Returns a warning if transactions were prepared, but not finished, at the recovery point. The server must be shut down. */
     static Optional<String> prepared(ServerFiles files) throws IOException {
-        int count = entries(files.data().resolve("pg_twophase"), "[0-9A-F]*").size();
+        long count = count(files.data().resolve("pg_twophase"), "[0-9A-F]*");
         return count == 0
                 ? Optional.empty()
                 : Optional.of(
@@ -101,5 +102,14 @@ final class RecoveryReport {
             }
         }
         return found;
+    }
+
+    private static long count(Path directory, String glob) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            return 0;
+        }
+        try (DirectoryStream<Path> all = Files.newDirectoryStream(directory, glob)) {
+            return StreamSupport.stream(all.spliterator(), false).count();
+        }
     }
 }

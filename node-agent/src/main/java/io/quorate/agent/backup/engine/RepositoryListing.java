@@ -1,5 +1,6 @@
 package io.quorate.agent.backup.engine;
 
+import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -30,7 +31,10 @@ final class RepositoryListing {
      *     output
      */
     static void read(InputStream json, Visitor visitor) throws IOException {
-        ObjectMapper mapper = new ObjectMapper();
+        // Each path is a field name, and the parser would otherwise keep those in a table.
+        ObjectMapper mapper = new ObjectMapper(JsonFactory.builder()
+                .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+                .build());
         try (JsonParser parser = mapper.createParser(json)) {
             if (parser.nextToken() != JsonToken.START_OBJECT) {
                 throw new IOException("unexpected output of pgbackrest repo-ls: expected a JSON object");

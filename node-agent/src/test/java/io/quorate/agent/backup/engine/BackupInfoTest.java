@@ -4,11 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.agent.backup.model.StoredBackup;
+import io.quorate.agent.os.InputLimit;
+import io.quorate.agent.os.SmallHeap;
+import java.io.BufferedWriter;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class BackupInfoTest {
     /** Output of pgBackRest 2.45, without the fields that are not read. */
@@ -24,7 +34,7 @@ class BackupInfoTest {
 
     @Test
     void backups_are_reported_with_their_system_identifier() throws IOException {
-        BackupInfo info = BackupInfo.parse(TWO_SYSTEMS);
+        BackupInfo info = parse(TWO_SYSTEMS);
 
         assertThat(info.systems()).containsExactly(7722449001220116543L, 7722449126828784897L);
         assertThat(info.backups())
@@ -48,7 +58,7 @@ class BackupInfoTest {
     /** After a restore is undone, the stanza contains the same system identifier twice. */
     @Test
     void earlier_backups_count_as_former_even_with_the_same_system_identifier() throws IOException {
-        BackupInfo info = BackupInfo.parse(TWO_SYSTEMS.replace(
+        BackupInfo info = parse(TWO_SYSTEMS.replace(
                 "\"version\":\"15\"}],", "\"version\":\"15\"},{\"id\":3,\"system-id\":7722449001220116543}],"));
         assertThat(info.backups()).hasSize(2);
         assertThat(info.present()).isEmpty();
@@ -57,10 +67,10 @@ class BackupInfoTest {
 
     @Test
     void an_unreadable_repository_is_not_treated_as_empty() {
-        assertThatThrownBy(() -> BackupInfo.parse(
-                        "[{\"repo\":[{\"status\":{\"code\":99,\"message\":\"[PathOpenError] denied\"}}]}]"))
+        assertThatThrownBy(
+                        () -> parse("[{\"repo\":[{\"status\":{\"code\":99,\"message\":\"[PathOpenError] denied\"}}]}]"))
                 .hasMessageContaining("denied");
-        assertThatThrownBy(() -> BackupInfo.parse("")).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> parse("")).isInstanceOf(IOException.class);
     }
 
     @Test
@@ -71,7 +81,7 @@ class BackupInfoTest {
             int at = random.nextInt(text.length());
             text.replace(at, at + random.nextInt(4), String.valueOf("09F-.e\"[{ ".charAt(random.nextInt(10))));
             try {
-                assertThat(BackupInfo.parse(text.toString()).backups()).hasSizeLessThan(3);
+                assertThat(parse(text.toString()).backups()).hasSizeLessThan(3);
             } catch (IOException refused) {
                 assertThat(refused).hasMessageMatching("(?s).+");
             }
@@ -80,10 +90,58 @@ class BackupInfoTest {
 
     @Test
     void a_stanza_that_does_not_exist_yet_has_no_backups() throws IOException {
-        BackupInfo info = BackupInfo.parse(
+        BackupInfo info = parse(
                 "[{\"backup\":[],\"db\":[],\"name\":\"x\",\"status\":{\"code\":1,\"message\":\"missing stanza path\"}}]");
         assertThat(info.systems()).isEmpty();
         assertThat(info.present()).isEmpty();
-        assertThat(BackupInfo.parse("[]").backups()).isEmpty();
+        assertThat(parse("[]").backups()).isEmpty();
+    }
+
+    @Test
+    void truncated_output_is_never_a_shorter_list() {
+        for (int length = 0; length < TWO_SYSTEMS.length() - 1; length += 7) {
+            String start = TWO_SYSTEMS.substring(0, length);
+            assertThatThrownBy(() -> parse(start)).isInstanceOf(IOException.class);
+        }
+    }
+
+    @Test
+    void half_a_year_of_hourly_backups_fits_into_a_small_heap(@TempDir Path directory) throws Exception {
+        Path file = directory.resolve("info.json");
+        try (BufferedWriter json = Files.newBufferedWriter(file)) {
+            json.write("[{\"backup\":[");
+            List<String> week = new ArrayList<>();
+            for (int hour = 0; hour < 26 * 168; hour++) {
+                if (hour % 168 == 0) {
+                    week.clear();
+                }
+                String label = "\"20260101-000000F_20260101-" + hour + "I\"";
+                json.write((hour == 0 ? "" : ",") + "{\"label\":" + label + ",\"reference\":" + week + "}");
+                week.add(label);
+            }
+            json.write("]}]");
+        }
+        assertThat(SmallHeap.run(BackupInfoTest.class, file.toString())).isEqualTo("4368 backups, 136 damaged");
+    }
+
+    public static void main(String[] arguments) throws IOException {
+        BackupInfo info = BackupInfoReader.read(Files.newInputStream(Path.of(arguments[0])));
+        BackupInfo.Damage damage = BackupInfo.Damage.MISSING_FILES;
+        List<String> damaged =
+                info.with(damage, List.of(info.labels().get(200))).labelsWith(damage);
+        System.out.println(info.backups().size() + " backups, " + damaged.size() + " damaged");
+    }
+
+    @Test
+    void output_above_the_limits_is_an_error() {
+        assertThatThrownBy(() ->
+                        parse("[{\"backup\":[" + "{},".repeat(InputLimit.BACKUP_LIST_BYTES.value() / 600) + "{}]}]"))
+                .hasMessageContaining("the list of backups in the repository exceeds the limit");
+        assertThatThrownBy(() -> parse("[{\"backup\":[{" + " ".repeat(InputLimit.BACKUP_ENTRY_BYTES.value()) + "}]}]"))
+                .hasMessageContaining("one entry in the output of pgbackrest info exceeds the limit");
+    }
+
+    static BackupInfo parse(String json) throws IOException {
+        return BackupInfoReader.read(new ByteArrayInputStream(json.getBytes(StandardCharsets.UTF_8)));
     }
 }

@@ -28,7 +28,7 @@ class RecoveryEndTest {
     }
 
     private static void require(String target, WalPosition end, String reason) throws IOException, OperationFailed {
-        StoredBackup backup = BackupInfo.parse(
+        StoredBackup backup = BackupInfoTest.parse(
                         "[{\"backup\": [{\"lsn\": {\"stop\": \"0/1000\"}, \"archive\": {\"stop\": \"000000020000000000000000\"}}]}]")
                 .backups()
                 .get(0);
