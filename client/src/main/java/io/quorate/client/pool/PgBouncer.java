@@ -211,10 +211,11 @@ final class PgBouncer implements Pool {
                 .filter(database -> pointsTo(database, primary) && "0".equals(database.get("paused")))
                 .map(database -> database.getOrDefault("name", ""))
                 .collect(Collectors.toSet());
-        return console.run("SHOW SERVERS").stream()
-                .filter(server -> "1".equals(server.get("close_needed")) && "active".equals(server.get("state")))
-                .filter(server -> following.contains(server.get("database")))
-                .toList();
+        return console.run(
+                "SHOW SERVERS",
+                server -> "1".equals(server.get("close_needed"))
+                        && "active".equals(server.get("state"))
+                        && following.contains(server.get("database")));
     }
 
     /**
@@ -253,8 +254,10 @@ final class PgBouncer implements Pool {
     private static boolean hasStuckLogin(PgBouncerConsole console, Endpoint primary) throws IOException {
         Set<String> servers = values(formerConnections(console, primary), "ptr");
         return !servers.isEmpty()
-                && console.run("SHOW SOCKETS").stream()
-                        .anyMatch(row -> "cl_login".equals(row.get("state")) && servers.contains(row.get("link")));
+                && !console.run(
+                                "SHOW SOCKETS",
+                                row -> "cl_login".equals(row.get("state")) && servers.contains(row.get("link")))
+                        .isEmpty();
     }
 
     private static Set<String> values(List<Map<String, String>> rows, String column) {
@@ -263,10 +266,8 @@ final class PgBouncer implements Pool {
 
     /** Closes only the clients of the given server connections. Version 1.24 has added this command and the column id. */
     private void killClients(PgBouncerConsole console, Set<String> servers) throws IOException {
-        for (Map<String, String> client : console.run("SHOW CLIENTS")) {
-            if (servers.contains(client.get("link"))) {
-                console.run("KILL_CLIENT " + client.get("id"));
-            }
+        for (Map<String, String> client : console.run("SHOW CLIENTS", row -> servers.contains(row.get("link")))) {
+            console.run("KILL_CLIENT " + client.get("id"));
         }
         log.accept("killed " + servers.size() + " connections that were stuck on the previous primary");
     }
@@ -310,7 +311,8 @@ final class PgBouncer implements Pool {
     }
 
     private static boolean isLoggingIn(PgBouncerConsole console) throws IOException {
-        return console.run("SHOW POOLS").stream().anyMatch(pool -> !"0".equals(pool.get("sv_login")));
+        return !console.run("SHOW POOLS", pool -> !"0".equals(pool.get("sv_login")))
+                .isEmpty();
     }
 
     @Override

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /**
  * A session on the PgBouncer admin console, which uses PostgreSQL's simple query protocol (see "Message Formats" in the
@@ -35,6 +36,7 @@ final class PgBouncerConsole implements AutoCloseable {
     private final ByteBuffer input = ByteBuffer.allocate(MAX_MESSAGE_BYTES);
     private final List<String> columns = new ArrayList<>();
     private final List<Map<String, String>> rows = new ArrayList<>();
+    private Predicate<Map<String, String>> isWanted = row -> true;
 
     private PgBouncerConsole(SocketChannel channel, Selector selector) {
         this.channel = channel;
@@ -82,6 +84,12 @@ final class PgBouncerConsole implements AutoCloseable {
      * @throws ConsoleRefusal if PgBouncer reports an error, after which the session is unusable
      */
     List<Map<String, String>> run(String command) throws IOException {
+        return run(command, row -> true);
+    }
+
+    /** Keeps only the rows that satisfy the condition. Use it for commands that return a row for each connection. */
+    List<Map<String, String>> run(String command, Predicate<Map<String, String>> condition) throws IOException {
+        isWanted = condition;
         send(command);
         awaitAnswer();
         return List.copyOf(rows);
@@ -190,7 +198,9 @@ final class PgBouncerConsole implements AutoCloseable {
                     UTF_8.decode(body.slice(body.position(), length)).toString());
             body.position(body.position() + length);
         }
-        rows.add(row);
+        if (isWanted.test(row)) {
+            rows.add(row);
+        }
     }
 
     private static String errorText(ByteBuffer body) {
