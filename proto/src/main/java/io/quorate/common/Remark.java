@@ -11,10 +11,22 @@ import java.util.regex.Pattern;
  */
 public record Remark(String id, String text, String publicValue) {
     private static final Pattern ID = Pattern.compile("[a-z0-9_]{1,64}");
+    private static final int MAX_CHARACTERS = 4000;
+    private static final int KEPT_AT_EACH_END = 1900;
 
     public Remark {
-        text = SecretMask.text(text);
+        text = abbreviate(SecretMask.text(text));
         id = ID.matcher(id).matches() ? id : ProblemCode.UNKNOWN.id();
+    }
+
+    /** Omits the middle of a long text and says so. Other agents reject a status that is too large, which prevents an election. */
+    public static String abbreviate(String text) {
+        int length = text.codePointCount(0, text.length());
+        return length <= MAX_CHARACTERS
+                ? text
+                : text.substring(0, text.offsetByCodePoints(0, KEPT_AT_EACH_END)) + " ["
+                        + (length - 2 * KEPT_AT_EACH_END) + " characters omitted] "
+                        + text.substring(text.offsetByCodePoints(text.length(), -KEPT_AT_EACH_END));
     }
 
     public ProblemCode code() {

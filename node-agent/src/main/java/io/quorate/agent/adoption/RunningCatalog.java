@@ -41,8 +41,13 @@ final class RunningCatalog implements Catalog {
     @Override
     public Map<String, Role> roles() throws IOException {
         Map<String, Role> roles = new HashMap<>();
-        for (List<Optional<String>> row : rows("SELECT rolname, rolsuper, rolcanlogin FROM pg_roles")) {
-            roles.put(row.get(0).orElseThrow(), new Role(isTrue(row.get(1)), isTrue(row.get(2))));
+        try (ServerSession session = socket.open(UpstreamConfig.DATABASE, deadline)) {
+            session.visitRows("SELECT rolname, rolsuper, rolcanlogin FROM pg_roles", row -> {
+                roles.put(row.get(0).orElseThrow(), new Role(isTrue(row.get(1)), isTrue(row.get(2))));
+                return true;
+            });
+        } catch (SQLException e) {
+            throw new IOException(e.getMessage(), e);
         }
         return roles;
     }

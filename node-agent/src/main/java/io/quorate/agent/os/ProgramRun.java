@@ -1,6 +1,7 @@
 package io.quorate.agent.os;
 
 import io.quorate.common.SecretMask;
+import java.nio.charset.StandardCharsets;
 
 /**
  * The result of running a program.
@@ -20,5 +21,11 @@ public record ProgramRun(int exitCode, String output, boolean isTimedOut, boolea
     public String summary() {
         String end = isTimedOut ? "timed out and was killed" : "exited with code " + exitCode;
         return output.isBlank() ? end : end + ": " + SecretMask.text(output.strip());
+    }
+
+    /** Returns false if the output is so long that its beginning may have been discarded. */
+    public boolean hasWholeOutput() {
+        // Up to three bytes of a divided character are discarded too.
+        return output.getBytes(StandardCharsets.UTF_8).length < Programs.OUTPUT_LIMIT - 3;
     }
 }

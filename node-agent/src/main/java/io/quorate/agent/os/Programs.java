@@ -17,7 +17,7 @@ import java.util.function.Supplier;
  * needs. Thread-safe.
  */
 public final class Programs {
-    private static final int OUTPUT_LIMIT = 16 * 1024;
+    static final int OUTPUT_LIMIT = 16 * 1024;
     private static final Duration POLL = Duration.ofMillis(500);
     private static final Duration AFTER_KILL = Duration.ofSeconds(2);
     /**

@@ -7,6 +7,7 @@ import io.quorate.agent.observation.Latencies;
 import io.quorate.agent.observation.Latency;
 import io.quorate.agent.observation.MissingData;
 import io.quorate.agent.observation.RelationPath;
+import io.quorate.common.Remark;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.HealthEffect;
@@ -33,7 +34,7 @@ final class HealthReportCodec {
                         .setCode(issue.condition().code())
                         .setEffect(encode(issue.condition().effect()))
                         .setSummary(issue.condition().summary())
-                        .setDetail(issue.detail())));
+                        .setDetail(Remark.abbreviate(issue.detail()))));
         report.xidAge().ifPresent(message::setXidAge);
         report.multixactAge().ifPresent(message::setMultixactAge);
         report.missingData()

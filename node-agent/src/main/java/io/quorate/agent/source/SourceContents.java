@@ -17,6 +17,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -133,12 +134,17 @@ final class SourceContents {
     }
 
     void checkDatabase(ServerSession session, String database) throws SQLException, IOException, InterruptedException {
-        warnOf(
-                "these unlogged tables of database " + database
-                        + " will be empty unless you run ALTER TABLE ... SET LOGGED",
-                SourceCheck.column(
-                        session,
-                        "SELECT oid::regclass::text FROM pg_class WHERE relpersistence = 'u' AND relkind = 'r' ORDER BY 1"));
+        NameList unlogged = new NameList(MAX_NAMES);
+        session.visitRows(
+                "SELECT oid::regclass::text FROM pg_class WHERE relpersistence = 'u' AND relkind = 'r' ORDER BY 1",
+                row -> {
+                    row.get(0).ifPresent(unlogged::add);
+                    return true;
+                });
+        if (!unlogged.isEmpty()) {
+            warnings.accept("these unlogged tables of database " + database
+                    + " will be empty unless you run ALTER TABLE ... SET LOGGED: " + unlogged);
+        }
         checkLibraries(SourceCheck.column(session, UpgradeInstallationCheck.LIBRARIES), warnings);
         for (List<Optional<String>> row : session.rows(COLLATIONS)) {
             String locale = row.get(1).orElse("C");
@@ -152,11 +158,17 @@ final class SourceContents {
     }
 
     private void checkLocale(String locale, Optional<String> version) throws IOException, InterruptedException {
-        if (output("locale", "-a").replace("-", "").lines().noneMatch(locale.replace("-", "")::equalsIgnoreCase)) {
+        AtomicBoolean isInstalled = new AtomicBoolean();
+        String wanted = locale.replace("-", "");
+        String unused = output(
+                line -> isInstalled.compareAndSet(false, line.replace("-", "").equalsIgnoreCase(wanted)),
+                "locale",
+                "-a");
+        if (!isInstalled.get()) {
             refusals.accept("the source uses the locale " + locale
                     + ", which 'locale -a' does not list on this host: install it on each node");
         }
-        String local = output("getconf", "GNU_LIBC_VERSION");
+        String local = output(line -> {}, "getconf", "GNU_LIBC_VERSION");
         version.filter(recorded -> !local.equals("glibc " + recorded))
                 .ifPresent(
                         recorded -> warnings.accept(
@@ -165,8 +177,8 @@ final class SourceContents {
                                         + ", so its indexes may return wrong results: use the source's operating system, or REINDEX them after the promotion"));
     }
 
-    private static String output(String... command) throws IOException, InterruptedException {
-        ProgramRun run = new Programs().run(List.of(command), Map.of(), Duration.ofSeconds(10));
+    private static String output(Consumer<String> reader, String... command) throws IOException, InterruptedException {
+        ProgramRun run = new Programs().run(List.of(command), Map.of(), Duration.ofSeconds(10), reader);
         if (!run.isSuccess()) {
             throw new IOException(command[0] + " " + run.summary());
         }

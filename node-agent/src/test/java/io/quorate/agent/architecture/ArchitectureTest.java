@@ -7,6 +7,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import com.tngtech.archunit.junit.AnalyzeClasses;
@@ -20,6 +21,8 @@ import io.quorate.agent.os.Task;
 import io.quorate.agent.os.TaskRunner;
 import io.quorate.consensus.architecture.Purity;
 import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.sql.ResultSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -125,6 +128,27 @@ class ArchitectureTest {
             .should()
             .dependOnClassesThat(belongToAnyOf(ByteOrder.class))
             .because("a new major version of PostgreSQL should need new offsets in one package only");
+
+    /** The exempt classes read only the files of the kernel and of the guards. */
+    @ArchTest
+    static final ArchRule no_file_or_line_of_unlimited_size_is_read = noClasses()
+            .that(not(resideInAnyPackage("io.quorate.agent.os..", "io.quorate.agent.fencing")))
+            .and()
+            .doNotHaveSimpleName("DiskWrites")
+            .should()
+            .accessTargetWhere(DescribedPredicate.describe(
+                    "Files reads a whole file or line",
+                    access -> access.getTargetOwner().isEquivalentTo(Files.class)
+                            && access.getName().matches("readAll.*|readString|lines|newBufferedReader")))
+            .because("no input may exhaust the heap that renews the lease: use SmallFiles or OutputLines");
+
+    @ArchTest
+    static final ArchRule only_one_class_reads_query_results = noClasses()
+            .that()
+            .doNotHaveSimpleName("ServerSession")
+            .should()
+            .dependOnClassesThat(belongToAnyOf(ResultSet.class))
+            .because("it limits their size");
 
     @ArchTest
     static final ArchRule no_class_uses_ratis = noClasses()

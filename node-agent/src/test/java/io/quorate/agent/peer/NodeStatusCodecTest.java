@@ -210,4 +210,18 @@ final class NodeStatusCodecTest {
         assertThat(NodeStatusCodec.encode(NodeStatusCodec.decode(message.build())))
                 .isEqualTo(message.build());
     }
+
+    @Test
+    void a_huge_problem_does_not_make_the_status_too_large_for_other_agents() throws CodecException {
+        Remark huge = ProblemCode.UNKNOWN.remark("first " + "label, ".repeat(100_000) + "last");
+        var message = NodeStatusCodec.encode(StatusBuilder.witness("node-w").build()).toBuilder()
+                .addProblems(huge.text())
+                .build();
+
+        assertThat(message.getSerializedSize()).isLessThan(5000);
+        assertThat(NodeStatusCodec.decode(message).remarks().problems().get(0).text())
+                .startsWith("first")
+                .contains("[696210 characters omitted]")
+                .endsWith("last");
+    }
 }

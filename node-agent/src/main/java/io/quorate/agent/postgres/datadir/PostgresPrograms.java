@@ -254,6 +254,9 @@ public final class PostgresPrograms {
         }
         // The value is on the last line, after any warnings, and may be empty.
         List<String> lines = run.output().lines().toList();
+        if (lines.size() == 1 && !run.hasWholeOutput()) {
+            throw new OperationFailed("the value of " + setting + " exceeds the limit of 16 kB");
+        }
         return lines.isEmpty() ? "" : lines.get(lines.size() - 1).strip();
     }
 

@@ -23,6 +23,7 @@ final class StoppingSessions {
     private static final Duration EXIT_STALL_LIMIT = Duration.ofSeconds(3);
 
     private static final int MOST_MEASURED = 50;
+    private static final int MOST_NAMED = 10;
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(1);
 
@@ -114,8 +115,10 @@ final class StoppingSessions {
                 ? ""
                 : ", because of "
                         + left.stream()
+                                .limit(MOST_NAMED)
                                 .map(pid -> known.getOrDefault(pid, "process " + pid + " (" + title(pid) + ")"))
-                                .collect(Collectors.joining("; "));
+                                .collect(Collectors.joining("; "))
+                        + (left.size() > MOST_NAMED ? " and " + (left.size() - MOST_NAMED) + " more" : "");
     }
 
     private static String title(long pid) {

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.session;
 
+import io.quorate.agent.os.InputLimit;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.SessionOptions;
@@ -120,6 +121,7 @@ final class PrivateSocket {
     static Properties commonProperties(Deadline deadline) {
         String seconds = Integer.toString(deadline.remainingSeconds());
         Properties properties = new Properties();
+        properties.setProperty("maxResultBuffer", Integer.toString(InputLimit.RESULT_BYTES.value()));
         properties.setProperty("gssEncMode", "disable");
         properties.setProperty("connectTimeout", seconds);
         properties.setProperty("socketTimeout", seconds);

@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.session;
 
 import io.quorate.agent.os.DaemonThreads;
+import io.quorate.agent.os.InputLimit;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import java.io.IOException;
@@ -217,13 +218,18 @@ public final class ServerSession implements AutoCloseable {
 
     /**
      * Runs a query and returns all rows, with each value in PostgreSQL's text format. SQL NULL is returned as an empty
-     * Optional.
+     * Optional. A result above {@link InputLimit#RESULT_ROWS} or {@link InputLimit#RESULT_BYTES} is an error.
      */
     public List<List<Optional<String>>> rows(String sql, String... parameters) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             bind(statement, parameters);
+            statement.setMaxRows(InputLimit.RESULT_ROWS.value() + 1);
             try (ResultSet result = statement.executeQuery()) {
-                return read(result);
+                List<List<Optional<String>>> rows = read(result);
+                if (rows.size() > InputLimit.RESULT_ROWS.value()) {
+                    throw new SQLException(InputLimit.RESULT_ROWS.exceededBy("the result of \"" + sql + "\""));
+                }
+                return rows;
             }
         }
     }

@@ -1,11 +1,16 @@
 package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.os.InputLimit;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -69,6 +74,25 @@ class KeptSessionsIT {
         assertThat(b.nodeSettings().lackingForReplay(LIMIT)).isEmpty();
 
         assertThat(logins()).isPositive().isEqualTo(before);
+    }
+
+    @Test
+    void the_limits_apply_to_each_result_and_never_shorten_it() throws SQLException {
+        String text = "SELECT repeat('x', ?::int)";
+        int bytes = InputLimit.RESULT_BYTES.value();
+        try (ServerSession session = a.server().context().sessions().open(Deadline.in(LIMIT))) {
+            assertThatThrownBy(() -> session.rows("SELECT generate_series(1, 100000000)"))
+                    .hasMessageContaining("exceeds the limit");
+            for (int i = 0; i < 5; i++) {
+                assertThat(session.text(text, String.valueOf(bytes / 4)).length())
+                        .isEqualTo(bytes / 4);
+            }
+            assertThatThrownBy(() -> session.text(text, String.valueOf(bytes + 1)))
+                    .hasMessageContaining("maxResultBuffer");
+        }
+        try (ServerSession session = a.server().context().sessions().open(Deadline.in(LIMIT))) {
+            assertThat(session.text("SELECT 1")).isEqualTo("1");
+        }
     }
 
     private long logins() {
