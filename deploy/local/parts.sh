@@ -78,6 +78,7 @@ parts_by_subject() {
     slow_part membership BootstrapIT,InvitationIT,MembershipIT,AddressesIT,RecoverQuorumIT,RaftRepairIT
     slow_part maintenance InPlaceRestartIT,RollingRestartIT,SettingsIT,MaintenanceIT,PauseIT,ScheduleIT,StopNodeIT
     slow_part "disks and load" FullDiskIT,SlowDiskIT,StateFileMatrixIT,DamagedStateIT,RefusingPrimaryIT,LargeSwitchoverIT,LargeCatalogIT
+    test_part "a large installation" deploy LargeInstallationIT
     slow_part adoption AdoptionIT,AdoptionCheckIT,AdoptedSettingsIT,ReleaseIT,HurriedOwnerIT,StandaloneServerIT
     needs_root=yes prepare='ensure curl repmgr' slow_part migrations MigrationIT,MigrationPageIT,RehearsalIT
     slow_part security AccessIT,SupportBundleIT,CertificateAuthorityIT,TlsChangeoverIT,AdmissionIT,EncryptionIT,LocalConnectionsIT

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests which parts {@code verify --all} runs. Maven, git and their inputs are stubs. */
 class VerifyPartsTest {
     /** The number of parts that run without being requested. */
-    private static final int PARTS = 77;
+    private static final int PARTS = 78;
 
     /** Matches the annotations that keep a test out of {@code .ci/run}. */
     private static final Pattern NOT_ON_EVERY_CHANGE =

@@ -57,7 +57,7 @@ final class BackupRepository implements AutoCloseable {
         cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
         cluster.succeed(
                 "clusterctl", "backup", "setup", "--repository=" + repository, "--stanza=" + stanza, "--keep=100");
-        cluster.succeed("clusterctl", "restart", "--pending", "--yes");
+        cluster.succeed("clusterctl", "restart", "--pending", "--yes", "--let-writes-wait");
         cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
         database = sql("SELECT current_database()");
         backUp();
@@ -113,6 +113,11 @@ final class BackupRepository implements AutoCloseable {
                 Files.move(original, info, StandardCopyOption.ATOMIC_MOVE);
             }
         }
+    }
+
+    /** Returns the directory that holds {@code backup.info} and the backups. */
+    Path backups() {
+        return repository.resolve("backup/" + stanza);
     }
 
     /** Returns true if pgBackRest is copying a backup out of the repository. */

@@ -107,7 +107,7 @@ class LargeCatalogIT {
         return "tenant_" + number;
     }
 
-    private static String sql(LocalCluster cluster, String node, String database, String sql) {
+    static String sql(LocalCluster cluster, String node, String database, String sql) {
         return cluster.succeed("psql", node, "-qAt", "-v", "ON_ERROR_STOP=1", "-c", "\\connect " + database, "-c", sql)
                 .stdout()
                 .strip();

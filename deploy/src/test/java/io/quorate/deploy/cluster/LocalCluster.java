@@ -134,12 +134,16 @@ final class LocalCluster implements AutoCloseable {
 
     /** Creates a cluster whose first node adopts the given data directory. The directory outlives the cluster. */
     static LocalCluster adopting(Path data, int nodes) throws IOException {
+        return adopting(data, ClusterShape.ofData(nodes), Map.of());
+    }
+
+    static LocalCluster adopting(Path data, ClusterShape shape, Map<String, String> settings) throws IOException {
         return new LocalCluster(
                 UnpackedPrograms.ofThisRun().programs(),
-                ClusterShape.ofData(nodes),
+                shape,
                 Optional.of(data),
-                Map.of(),
-                ClusterLocation.singleUse(nodes));
+                settings,
+                ClusterLocation.singleUse(shape.nodes()));
     }
 
     /** Creates a cluster with the agents of another version. */
