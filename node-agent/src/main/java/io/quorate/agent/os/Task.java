@@ -57,7 +57,7 @@ public enum Task {
     WARM_UP("warm-up", 3, 3, WARN, "warm up the failover code");
 
     /** These tasks are expensive, and no change of the primary needs them at once. See {@link Scheduler#setOutage}. */
-    static final Set<Task> YIELDING = Set.of(SERVER_EDITS, HEALTH, REPAIR, PARAMETERS, BACKUPS, AGENT_CONFIG);
+    static final Set<Task> YIELDING = Set.of(HEALTH, REPAIR, PARAMETERS, BACKUPS, AGENT_CONFIG);
 
     public final Duration shortPeriod;
     final Duration idlePeriod;

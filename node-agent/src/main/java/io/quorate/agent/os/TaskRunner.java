@@ -30,6 +30,7 @@ public final class TaskRunner implements AutoCloseable {
     private long settledAt = System.nanoTime();
     private long dueAt = settledAt + NEVER;
     private long outageEnd = settledAt;
+    private volatile boolean hasRun;
     private boolean isStopped;
     private volatile Optional<Throwable> lastFailure = Optional.empty();
 
@@ -68,7 +69,11 @@ public final class TaskRunner implements AutoCloseable {
 
     synchronized void on(TaskEvent event) {
         settle();
-        if (task.events.contains(event)) {
+        // The first run keeps its delay, in which the Raft log catches up.
+        if (hasRun && task.events.contains(event)) {
+            // An edit can endanger acknowledged commits, so its repair does not yield.
+            outageEnd = event == TaskEvent.SERVER_EDIT ? System.nanoTime() : outageEnd;
+            notifyAll();
             runSoon();
         }
     }
@@ -159,6 +164,7 @@ public final class TaskRunner implements AutoCloseable {
 
     /** Performs one run on the calling thread. The caller must ensure that it does not overlap with another. */
     public void runOnce() {
+        hasRun = true;
         boolean isIdle = false;
         try {
             isIdle = work.run();

@@ -30,7 +30,7 @@ public final class ArchiveReconciler {
     /** For this long after a promotion, the server is checked at every interval if there is work. */
     private static final Duration TAKEOVER = Duration.ofSeconds(30);
 
-    /** The time between two checks of the server afterwards: with work, after an event, and otherwise. */
+    /** The time between two checks of the server afterwards: with work, after an event or a failure, and otherwise. */
     private static final Duration BUSY = Duration.ofSeconds(1);
 
     private static final Duration AFTER_CHANGE = Duration.ofSeconds(10);
@@ -114,7 +114,7 @@ public final class ArchiveReconciler {
         if (!checkedPromotion.equals(state.primary())) {
             checkedPromotion = state.primary();
             promotedAtNanos = System.nanoTime();
-        } else if (isWithin(task.isSettling() ? AFTER_CHANGE : QUIET, checkedAtNanos)) {
+        } else if (isWithin(task.isSettling() || !archive.isPolled() ? AFTER_CHANGE : QUIET, checkedAtNanos)) {
             boolean mayCheck = isWithin(TAKEOVER, promotedAtNanos) || !isWithin(BUSY, checkedAtNanos);
             if (!mayCheck || !archive.isPollDue()) {
                 return false;

@@ -24,7 +24,7 @@ record ServerFingerprint(ServerContext context) {
                 context.files().data().resolve(ServerFiles.AUTO_CONFIG),
                 context.settings().userConfig(),
                 context.settings().userHba(),
-                context.settings().secrets());
+                context.settings().secrets().resolve("replication.password"));
         try (ServerSession session = context.sessions().openQuickly(deadline)) {
             return List.of(files, programs(), read(session));
         } catch (SQLException noSession) {

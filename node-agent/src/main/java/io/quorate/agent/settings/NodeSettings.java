@@ -58,6 +58,8 @@ public final class NodeSettings {
     private final ConsumerSlots slots;
     private final SettingsInstallation files;
     private final ClientRules rules;
+    private final PausedRecovery recovery;
+    private boolean isIncomplete;
 
     /**
      * Creates the component for this node's server.
@@ -67,6 +69,7 @@ public final class NodeSettings {
      */
     public NodeSettings(ServerContext context, BooleanSupplier isDataForeign) {
         this.context = context;
+        this.recovery = new PausedRecovery(context);
         this.isDataForeign = isDataForeign;
         this.slots = new ConsumerSlots(context);
         this.files = new SettingsInstallation(context, isDataForeign);
@@ -108,7 +111,7 @@ public final class NodeSettings {
      * {@link PausedRecovery#lacking}.
      */
     public Map<String, String> lackingForReplay(Duration limit) throws IOException, InterruptedException {
-        return new PausedRecovery(context).lacking(limit);
+        return recovery.lacking(limit);
     }
 
     /**
@@ -116,11 +119,13 @@ public final class NodeSettings {
      * {@link PausedRecovery#shutDownServer}.
      */
     public void shutDownPausedStandby(Map<String, String> lacking, Duration limit) {
-        new PausedRecovery(context).shutDownServer(lacking, limit);
+        recovery.shutDownServer(lacking, limit);
     }
 
-    boolean hasProblems() {
-        return !context.problems().reported(TOPIC).isEmpty();
+    boolean needsRetry() {
+        return isIncomplete
+                || recovery.isUnknown()
+                || !context.problems().reported(TOPIC).isEmpty();
     }
 
     /** Returns the settings version in this node's files, or 0 if none has been installed. */
@@ -226,8 +231,10 @@ public final class NodeSettings {
             String before = files.install(version, deadline);
             try (ServerSession session = context.sessions().open(deadline)) {
                 putIntoEffect(session, version, before, problems, deadline);
+                isIncomplete = false;
             } catch (SQLException isDown) {
-                // The server reads the files at its next start.
+                // A stopped server reads the files at its next start, but a slow one needs another attempt.
+                isIncomplete = true;
             }
         } catch (OperationFailed e) {
             throw new IOException(e.getMessage(), e);

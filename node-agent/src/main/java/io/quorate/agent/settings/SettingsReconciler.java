@@ -80,7 +80,7 @@ public final class SettingsReconciler implements AutoCloseable {
         }
         boolean isPaused = restartIfRecoveryPaused(settings.get(), state);
         apply(settings.get(), state.postgresSettings());
-        return !isPaused && olderVersionDue.isEmpty() && !settings.get().hasProblems();
+        return !isPaused && olderVersionDue.isEmpty() && !settings.get().needsRetry();
     }
 
     /**

@@ -35,6 +35,13 @@ class SchedulerTest {
     }
 
     @Test
+    void an_event_does_not_bring_the_first_run_forward() throws InterruptedException {
+        scheduler.start(TaskRunner.of(Task.BACKUPS, runs::release));
+        scheduler.observe(TaskEvent.SETTINGS, "n1", List.of());
+        assertNoRun();
+    }
+
+    @Test
     void only_a_listed_event_with_new_values_starts_a_task_even_while_another_is_blocked() throws InterruptedException {
         scheduler.start(TaskRunner.of(Task.PARAMETERS, this::block));
         scheduler.start(TaskRunner.of(Task.ADDRESSES, runs::release));
@@ -83,11 +90,11 @@ class SchedulerTest {
 
     @Test
     void an_outage_postpones_a_run_only_for_a_limited_time() throws InterruptedException {
-        scheduler.start(TaskRunner.of(Task.REPAIR, runs::release));
+        scheduler.start(TaskRunner.of(Task.PARAMETERS, runs::release));
         awaitRuns(1);
 
         scheduler.setOutage(true);
-        scheduler.observe(TaskEvent.SERVER_EDIT, "n1", List.of());
+        scheduler.observe(TaskEvent.SETTINGS, "n1", List.of());
 
         assertNoRun();
         awaitRuns(1);

@@ -22,6 +22,7 @@ public final class ServerArchive {
 
     private final ServerContext context;
     private final ArchiveTakeover takeover;
+    private boolean isPolled;
 
     public ServerArchive(ServerContext context) {
         this.context = context;
@@ -56,6 +57,11 @@ public final class ServerArchive {
         return takeover.isPollDue();
     }
 
+    /** Returns true if the last poll has reached the server and succeeded. */
+    public boolean isPolled() {
+        return isPolled;
+    }
+
     /** Does the same as {@link #poll(List, ArchiveReports, Duration)} when no other node reports. */
     public List<String> poll(List<Promotion> promotions, Duration limit) throws IOException {
         return poll(promotions, ArchiveReports.NONE, limit);
@@ -69,6 +75,7 @@ public final class ServerArchive {
      * @throws IOException if that is not possible now; the caller should retry
      */
     public List<String> poll(List<Promotion> promotions, ArchiveReports reports, Duration limit) throws IOException {
+        isPolled = false;
         try (ServerSession session = context.sessions().open(Deadline.in(limit))) {
             return look(session, promotions, reports);
         } catch (SQLException refused) {
@@ -83,6 +90,7 @@ public final class ServerArchive {
             List<String> done = takeover.poll(session, promotions, reports);
             done.forEach(what ->
                     LOG.atInfo().addKeyValue("node", context.settings().node()).log(what));
+            isPolled = true;
             return done;
         } catch (SQLException e) {
             throw new IOException("could not reconcile the WAL archive: " + e.getMessage(), e);

@@ -26,7 +26,7 @@ final class ReplicationCheck {
     private static final Duration LONGEST_STALL = Duration.ofSeconds(15);
 
     private static final String WAITING_COMMITS =
-            "SELECT concat_ws(' ', pid, backend_xid, query_start) FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
+            "SELECT concat_ws(' ', pid, backend_xid, query_start), clock_timestamp() - query_start > '1 s' FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
 
     /**
      * Queries the replay progress. Paused and delayed replay are excluded, because they are intentional and have their
@@ -40,6 +40,7 @@ final class ReplicationCheck {
 
     private final LongSupplier nanoTime;
     private Map<String, Long> firstSeen = Map.of();
+    private boolean hasSlowCommit;
 
     ReplicationCheck(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
@@ -50,13 +51,15 @@ final class ReplicationCheck {
     }
 
     boolean hasLastingWait() {
-        return firstSeen.values().stream().anyMatch(since -> nanoTime.getAsLong() - since > LONGEST_COMMIT.toNanos());
+        return hasSlowCommit
+                || firstSeen.values().stream()
+                        .anyMatch(since -> nanoTime.getAsLong() - since > LONGEST_COMMIT.toNanos());
     }
 
     private Optional<HealthIssue> commits(ServerSession session) throws SQLException {
-        List<String> waiting = session.rows(WAITING_COMMITS).stream()
-                .map(row -> new Row(row).text(0))
-                .toList();
+        List<Row> rows = session.rows(WAITING_COMMITS).stream().map(Row::new).toList();
+        hasSlowCommit = rows.stream().anyMatch(row -> row.isTrue(1) || hasSlowCommit);
+        List<String> waiting = rows.stream().map(row -> row.text(0)).toList();
         return hasLasted(waiting, LONGEST_COMMIT)
                 ? Optional.of(HealthCondition.COMMITS_WAIT.issue(
                         "a commit has been waiting for more than " + LONGEST_COMMIT.toSeconds() + " s"))

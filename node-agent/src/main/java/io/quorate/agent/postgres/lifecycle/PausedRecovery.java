@@ -22,6 +22,7 @@ public final class PausedRecovery {
     private static final Logger LOG = LoggerFactory.getLogger(PausedRecovery.class);
 
     private final ServerContext context;
+    private boolean isUnknown;
 
     public PausedRecovery(ServerContext context) {
         this.context = context;
@@ -33,15 +34,22 @@ public final class PausedRecovery {
      */
     public Map<String, String> lacking(Duration limit) throws IOException, InterruptedException {
         Deadline deadline = Deadline.in(limit);
+        isUnknown = false;
         try (ServerSession session = context.sessions().openQuickly(deadline)) {
             return SessionObservation.of(session).isReplayPaused()
                     ? new RequiredMinimums(context).lacking(session, deadline)
                     : Map.of();
         } catch (SQLException isDown) {
+            isUnknown = true;
             return Map.of();
         } catch (OperationFailed e) {
             throw new IOException(e.getMessage(), e);
         }
+    }
+
+    /** Returns true if the server did not respond to the last call of {@link #lacking}. */
+    public boolean isUnknown() {
+        return isUnknown;
     }
 
     /**

@@ -34,7 +34,7 @@ public final class ServerHealth implements AutoCloseable {
     /** The probe interval while each probe costs a new backend, or leaves a rejection in the server log. */
     private static final Duration INTERVAL_WITHOUT_SESSION = Duration.ofSeconds(4);
 
-    private static final Duration STALE = Duration.ofSeconds(20);
+    private static final Duration STALE = Duration.ofSeconds(30);
     private static final String NO_ANSWER = "the server or one of its disks does not respond";
 
     private final ServerContext context;
