@@ -207,8 +207,7 @@ public final class Agent implements AutoCloseable {
         GroupWatch group = group(bootstrap, leftBehind);
         ProposalRouter router = opened(new ProposalRouter(self, log, channels, group));
         StatusBoard board = new StatusBoard(System::nanoTime);
-        TransportReconciler transportTask =
-                TransportReconciler.start(scheduler, transport, config, channels, () -> knowsMembers(log));
+        var transportTask = TransportReconciler.start(scheduler, transport, config, channels, () -> knowsMembers(log));
         ConfigWatch configWatch = ConfigWatch.start(scheduler, source, log);
         ReplicatedJournal journal = opened(ReplicatedJournal.start(self, log, router, InstantSource.system()));
         ClusterViews views = new ClusterViews(self, log, board, config.statusInterval(), System::nanoTime);

@@ -249,6 +249,7 @@ class ArchitectureTest {
             "SwitchoverCalls",
             "SwitchoverStream",
             // Threads that end with one operation.
+            "AgentShutdown",
             "RestorePacer",
             "ArchiveCatchUp",
             "LocalWalSteps",
