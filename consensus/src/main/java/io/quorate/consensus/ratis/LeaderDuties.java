@@ -28,6 +28,8 @@ final class LeaderDuties {
     private final LeaderLag lag = new LeaderLag();
     private int pollsWithoutMajority;
     private long lastApplied = -1;
+    private long lastCommitted = Long.MIN_VALUE;
+    private long committedAtNanos;
     private long idleSinceNanos;
     private long timeoutsUntilReady = TIMEOUTS_UNTIL_READY;
 
@@ -38,7 +40,7 @@ final class LeaderDuties {
     }
 
     void poll(long nanos, AppliedState applied) {
-        stepDownWhenPartitioned();
+        stepDownWhenPartitioned(nanos);
         stepDownWhenNeverReady(applied.index());
         handOverWhenLagging(nanos, applied.state().lease().map(Lease::holder));
         writeWhenIdle(nanos, applied.index());
@@ -74,8 +76,18 @@ final class LeaderDuties {
      * without any other event, so a partitioned leader that receives commands more often than that would remain leader
      * forever.
      */
-    private void stepDownWhenPartitioned() {
-        pollsWithoutMajority = node.lacksMajorityFor(tuning.electionTimeoutMax()) ? pollsWithoutMajority + 1 : 0;
+    private void stepDownWhenPartitioned(long nanos) {
+        if (node.committed() != lastCommitted) {
+            lastCommitted = node.committed();
+            committedAtNanos = nanos;
+        }
+        // A recent commit proves a majority, and is much cheaper to check. It may be one poll older than it seems.
+        boolean isProven = nanos - committedAtNanos
+                < tuning.electionTimeoutMax()
+                        .minusMillis(LogListener.POLL_MILLIS)
+                        .toNanos();
+        pollsWithoutMajority =
+                !isProven && node.lacksMajorityFor(tuning.electionTimeoutMax()) ? pollsWithoutMajority + 1 : 0;
         if (pollsWithoutMajority == POLLS_UNTIL_STEP_DOWN) {
             pollsWithoutMajority = 0;
             LOG.atWarn().log("stepping down as Raft leader: could not reach a majority of the voters");

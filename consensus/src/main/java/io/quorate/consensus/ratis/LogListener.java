@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -18,14 +19,15 @@ import org.slf4j.LoggerFactory;
  */
 final class LogListener implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LogListener.class);
-    private static final long POLL_MILLIS = 100;
+    static final long POLL_MILLIS = 100;
+    private static final long FOLLOWER_POLL_MILLIS = 500;
     private static final long CLOSE_MILLIS = 1000;
 
     private final List<Consumer<AppliedState>> subscribers = new CopyOnWriteArrayList<>();
     private final Semaphore changes = new Semaphore(0);
     private final Supplier<AppliedState> applied;
     private final Supplier<Leadership> leadership;
-    private final Runnable everyPoll;
+    private final BooleanSupplier everyPoll;
     private final Consumer<String> died;
     private final Thread thread = new Thread(this::run, "log-listener");
     private volatile boolean isClosed;
@@ -34,12 +36,13 @@ final class LogListener implements AutoCloseable {
     /**
      * Creates the listener without starting its thread.
      *
-     * @param everyPoll a task that runs on the listener's thread about every 100 ms
+     * @param everyPoll a task that runs on the listener's thread about every 100 ms. It returns true if this node
+     *     follows a leader, and then runs less often, because only a leader has urgent duties.
      */
     LogListener(
             Supplier<AppliedState> applied,
             Supplier<Leadership> leadership,
-            Runnable everyPoll,
+            BooleanSupplier everyPoll,
             Consumer<String> died) {
         this.applied = applied;
         this.leadership = leadership;
@@ -88,10 +91,12 @@ final class LogListener implements AutoCloseable {
     }
 
     private void watch() throws InterruptedException {
+        boolean isFollowing = false;
         while (!isClosed) {
-            boolean hasChanged = changes.tryAcquire(POLL_MILLIS, TimeUnit.MILLISECONDS);
+            boolean hasChanged =
+                    changes.tryAcquire(isFollowing ? FOLLOWER_POLL_MILLIS : POLL_MILLIS, TimeUnit.MILLISECONDS);
             changes.drainPermits();
-            everyPoll.run();
+            isFollowing = everyPoll.getAsBoolean();
             // Ratis does not notify a follower that has lost its leader.
             Leadership now = leadership.get();
             if (hasChanged || !now.equals(lastReported)) {

@@ -256,6 +256,9 @@ final class RaftNode implements AutoCloseable {
      * responsive when a leadership begins, so response times are reliable only after this time.
      */
     boolean hasLedFor(Duration time) {
+        if (!division.getInfo().isLeader()) {
+            return false;
+        }
         RaftProtos.RoleInfoProto role = division.getInfo().getRoleInfoProto();
         return role.hasLeaderInfo() && role.getRoleElapsedTimeMs() > time.toMillis();
     }

@@ -192,16 +192,17 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
         return replica.applied().state().formatVersion() >= ClusterCommand.REPAIR_FORMAT;
     }
 
-    private void watch() {
+    private boolean watch() {
         if (marker.isDisqualified()) {
             node.stopElections();
-            return;
+            return false;
         }
         long now = System.nanoTime();
         leaderDuties.poll(now, replica.applied());
         voterChanges.poll(now, replica::applied);
         formatSnapshots.poll(now, replica.applied().state());
         stall.observe(now, node.hasLeader(), node.committed(), node.applied()).ifPresent(this::died);
+        return node.otherLeader().isPresent();
     }
 
     private void died(String reason) {

@@ -24,7 +24,7 @@ class LogListenerTest {
     private final AtomicReference<Leadership> leadership = new AtomicReference<>(LED);
     private final List<String> deaths = new CopyOnWriteArrayList<>();
     private final List<Long> notified = new CopyOnWriteArrayList<>();
-    private final LogListener listener = new LogListener(applied::get, leadership::get, () -> {}, deaths::add);
+    private final LogListener listener = new LogListener(applied::get, leadership::get, () -> false, deaths::add);
 
     @BeforeEach
     void start() {
