@@ -24,7 +24,7 @@
 # see `again`.
 # The log goes to stderr, the noise of what may fail to stdout: start it with /dev/null there, it opens none itself.
 #
-# Delay: a round runs every 200 ms and at the deadline. The guard then signals the recorded postmaster and its children before
+# Delay: the deadline is checked every 200 ms and when it is due. The guard signals the recorded postmaster and its children before
 # it logs or scans /proc, because a process with a pending SIGKILL executes nothing more, however long it takes to exit. The guard
 # measures this delay against the real server (`measure_delay`), and the lease margin covers it.
 # Two shells: a round costs little, and the process that sleeps after it ten times as much. bash can wait without one, so the
@@ -74,7 +74,7 @@ again() {
     exec sh "$self" "$data" "$lease" "$seat" "$boot_id_file" "$fired" "$waiting_since" 2>&3 4<&- 5<&-
 }
 leaving='' is_mute='' is_heard='' server_boot='' server_pid='' server_start=''
-is_ending='' next_round='' next_measurement=0
+is_ending='' next_round='' next_measurement=0 coasted=''
 trap again EXIT
 
 # From here on in sh, if it is bash that reads this. bash goes on where this program can no longer be read.
@@ -479,6 +479,30 @@ pause() {
     esac
 }
 
+# Reads the clock, and succeeds if the instruction is that of the last round and this guard has not been replaced.
+is_unchanged() {
+    read_clock
+    [ -n "$now" ] && [ -f "$lease/deadline" ] && read -r line <"$lease/deadline" && [ "$line " = "$order" ] \
+        && read -r line <"$lease/guard.$seat.pid" && [ "$line" = "$$" ]
+}
+
+# Replaces up to four rounds after each new deadline by checks that cost much less. They are as frequent as rounds, and a round
+# follows at once if anything is unexpected. A new deadline shows that the agent is working, and the agent watches the server and
+# the other guard itself.
+coast() {
+    [ -n "$can_wait" ] && [ -n "$is_heard" ] && [ -z "$fired" ] && [ "$order" != "$coasted" ] || return
+    previous=$coasted coasted=$order
+    [ -n "$previous" ] || return
+    case $value in
+        [!1-9]*) return ;;
+    esac
+    for nothing in 1 2 3 4; do
+        is_unchanged && [ $((value - now)) -gt 100 ] && echo "$$ $now" 1<>"$lease/guard.$seat.alive" || return
+        next_round=$((now + 20))
+        rest 0.2
+    done
+}
+
 # Where sh is bash, it goes on as it is, and waits without a process as well. Before 5.2 an alarm that comes too early is lost, and the wait
 # has no end: so the pipe keeps its name, and the other guard writes into it when this one is silent. It is made once.
 wait_alone() {
@@ -519,5 +543,13 @@ while :; do
     round
     began=yes
     if [ -n "$is_bash_all" ]; then wait_alone; else calm_down; fi
-    sleep_unarmed || pause
+    if sleep_unarmed; then
+        for nothing in 1 2 3; do
+            is_unchanged || break
+            sleep_unarmed || break
+        done
+    else
+        pause
+        coast
+    fi
 done

@@ -281,4 +281,21 @@ class GuardTest {
         }
         return agent;
     }
+
+    @Test
+    void a_deadline_that_is_shortened_just_after_a_renewal_is_enforced_at_the_next_check() {
+        scene.startIdleGuard();
+        long postmaster = scene.server.startPostmaster();
+        scene.awaitRounds();
+        scene.guard.arm(scene.clock.now().plusSeconds(3600));
+        scene.awaitRoundsAfter(scene.clock.now());
+
+        scene.guard.arm(scene.clock.now());
+        Duration shortenedAt = scene.clock.now();
+
+        // A guard writes no heartbeat for a later time before it has fenced.
+        scene.awaitRoundsAfter(shortenedAt.plusMillis(10));
+        assertThat(scene.guardLog()).contains("deadline passed");
+        scene.awaitExit(postmaster);
+    }
 }
