@@ -103,7 +103,9 @@ public final class DataDirectoryProcesses implements ServerProcesses {
 
     @Override
     public Optional<String> displacedTo() {
-        if (last.get().isEmpty()) {
+        if (last.get()
+                .filter(server -> !server.directory().equals(keyOf(dataDirectory)))
+                .isEmpty()) {
             return Optional.empty();
         }
         return lastPostmaster().map(List::of).orElseGet(this::liveProcesses).stream()

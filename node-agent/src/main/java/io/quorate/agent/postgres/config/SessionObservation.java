@@ -74,14 +74,18 @@ public record SessionObservation(
             + " OR (SELECT abs(extract(epoch FROM clock_timestamp() - a.backend_start)) > 1"
             + " FROM pg_stat_get_activity(w.pid) a)) FROM pg_stat_wal_receiver w";
 
-    private static final String QUERY = "SELECT r.yes,"
+    /** Lists the processes without a database. The view pg_stat_activity would build a row for every client. */
+    private static final String AUXILIARY = "SELECT a.backend_type, a.wait_event FROM pg_stat_get_backend_idset() id,"
+            + " pg_stat_get_activity(pg_stat_get_backend_pid(id)) a WHERE pg_stat_get_backend_dbid(id) = 0";
+
+    private static final String QUERY = "WITH auxiliary AS (" + AUXILIARY + ") SELECT r.yes,"
             + " CASE WHEN NOT r.yes THEN pg_current_wal_flush_lsn()::text END,"
             + " CASE WHEN NOT r.yes THEN pg_walfile_name(pg_current_wal_insert_lsn()) END,"
             + " CASE WHEN r.yes THEN pg_last_wal_receive_lsn()::text END,"
             + " CASE WHEN r.yes THEN pg_last_wal_replay_lsn()::text END,"
             + " CASE WHEN r.yes THEN pg_is_wal_replay_paused() ELSE false END,"
-            + " (SELECT wait_event FROM pg_stat_activity WHERE backend_type = 'startup'),"
-            + " EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'walreceiver'),"
+            + " CASE WHEN r.yes THEN (SELECT wait_event FROM auxiliary WHERE backend_type = 'startup') END,"
+            + " r.yes AND EXISTS (SELECT FROM auxiliary WHERE backend_type = 'walreceiver'),"
             + " COALESCE((" + IS_STREAMING + "), false),"
             + " current_setting('primary_conninfo'),"
             + " current_setting('" + UpstreamConfig.UPSTREAM_SETTING + "', true),"

@@ -13,10 +13,14 @@ import java.util.Optional;
  * does not use {@code sync_state}, which reflects only the configuration of the querying session.
  */
 final class StandbyProgressReader {
-    /** Aggregates one entry per standby. Standby names with an epoch suffix contain neither spaces nor commas. */
-    static final String QUERY = "SELECT string_agg(application_name || ' ' || (state = 'streaming')::text"
+    /**
+     * Aggregates one entry per standby. Standby names with an epoch suffix contain neither spaces nor commas. The view
+     * pg_stat_replication joins the same functions, but builds a row for every client first.
+     */
+    static final String QUERY = "SELECT string_agg(application_name || ' ' || (w.state = 'streaming')::text"
             + " || ' ' || COALESCE(flush_lsn::text, ''), ',')"
-            + " FROM pg_stat_replication WHERE application_name ~* '" + StandbyName.PATTERN + "'";
+            + " FROM pg_stat_get_wal_senders() w, pg_stat_get_activity(w.pid) WHERE application_name ~* '"
+            + StandbyName.PATTERN + "'";
 
     private StandbyProgressReader() {}
 

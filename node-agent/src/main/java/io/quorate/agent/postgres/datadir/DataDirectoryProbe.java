@@ -29,8 +29,11 @@ public final class DataDirectoryProbe {
             // names into place.
             return Staging.displaced(files).isPresent() ? DataDirectory.PRESENT : DataDirectory.EMPTY;
         }
-        boolean isComplete = exists(files.data().resolve("PG_VERSION")) && exists(files.control());
-        return isComplete ? DataDirectory.PRESENT : DataDirectory.UNFINISHED;
+        return isComplete(files) ? DataDirectory.PRESENT : DataDirectory.UNFINISHED;
+    }
+
+    static boolean isComplete(ServerFiles files) throws IOException {
+        return exists(files.data().resolve("PG_VERSION")) && exists(files.control());
     }
 
     /**

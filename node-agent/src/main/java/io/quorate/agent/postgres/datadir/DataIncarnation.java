@@ -1,7 +1,6 @@
 package io.quorate.agent.postgres.datadir;
 
 import io.quorate.agent.fencing.StandingFence;
-import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
@@ -76,8 +75,7 @@ public final class DataIncarnation {
      */
     public synchronized Optional<String> read() {
         try {
-            boolean isElsewhere = DataDirectoryProbe.isEmpty(files.data());
-            if (isElsewhere || DataDirectoryProbe.state(files, rejoin) != DataDirectory.PRESENT) {
+            if (rejoin.isUnderWay() || !DataDirectoryProbe.isComplete(files)) {
                 return Optional.empty();
             }
             Optional<String> id = idOf(DirectoryIdentity.of(files));
