@@ -360,5 +360,6 @@ raft:
   min_free_space: 64MB
 
 # How often agents send each other their role, WAL position and health.
+# In a healthy cluster, an unchanged status is repeated only about once a second.
 # Unit: duration (ms, s, min, h). Default: 500ms.
 status_interval: 500ms

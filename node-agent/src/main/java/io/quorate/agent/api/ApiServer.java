@@ -1,13 +1,16 @@
 package io.quorate.agent.api;
 
 import io.grpc.BindableService;
+import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerCall;
 import io.grpc.netty.NettyServerBuilder;
 import io.quorate.agent.os.DaemonThreads;
 import io.quorate.agent.rpc.ErrorBarrier;
 import io.quorate.agent.rpc.ListenException;
 import io.quorate.agent.transport.AgentTransport;
 import io.quorate.agent.transport.SocketGate;
+import io.quorate.proto.v1.PeerServiceGrpc;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -18,10 +21,12 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -69,6 +74,7 @@ public final class ApiServer implements AutoCloseable {
         NetworkThreads threads = new NetworkThreads();
         // Authentication runs before the error barrier, so a rejected caller never reaches a service.
         NettyServerBuilder builder = transport.protect(configure(threads.builder(address), executor));
+        builder.callExecutor(ApiServer::directExecutorFor);
         services.forEach(builder::addService);
         try {
             return new ApiServer(builder.build().start(), threads, executor);
@@ -77,6 +83,11 @@ public final class ApiServer implements AutoCloseable {
             executor.shutdownNow();
             throw new ListenException(address, setting, e);
         }
+    }
+
+    /** Keeps status reports on the network thread, because storing one costs less than handing it to another thread. */
+    private static <Q, A> @Nullable Executor directExecutorFor(ServerCall<Q, A> call, Metadata headers) {
+        return call.getMethodDescriptor().equals(PeerServiceGrpc.getStreamReportsMethod()) ? Runnable::run : null;
     }
 
     private static NettyServerBuilder configure(NettyServerBuilder builder, ExecutorService executor) {

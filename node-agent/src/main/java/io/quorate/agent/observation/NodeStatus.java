@@ -1,6 +1,7 @@
 package io.quorate.agent.observation;
 
 import io.quorate.common.Operation;
+import io.quorate.common.OperationCode;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
 import io.quorate.common.RunningOperation;
@@ -16,7 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The status that a node reports about itself, about twice a second and on every change. It is soft state: it is never
+ * The status that a node reports about itself, once or twice a second and on every change. It is soft state: it is never
  * written to the Raft log and does not extend the lease.
  *
  * @param agentIncarnation the random ID of the agent process
@@ -113,12 +114,17 @@ public record NodeStatus(
                 && state == other.state
                 && promise.equals(other.promise)
                 && unreachableEpoch.equals(other.unreachableEpoch)
-                && operation.equals(other.operation)
+                && awaitedOperation().equals(other.awaitedOperation())
                 && notElectable.equals(other.notElectable)
                 && ports.map(PortReport::urgentValues).equals(other.ports.map(PortReport::urgentValues))
                 && leavesSync == other.leavesSync
                 && isInMaintenance == other.isInMaintenance
                 && upstream.equals(other.upstream);
+    }
+
+    /** Leaves out the periodic check of the replication slots, for which no other node waits. */
+    private Optional<Operation> awaitedOperation() {
+        return operation.filter(running -> running.code() != OperationCode.MAINTAIN_SLOTS);
     }
 
     /**

@@ -7,10 +7,15 @@ import io.quorate.proto.v1.BackupFigures;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Converts a node's backup report to and from protobuf. Stateless. */
 final class BackupReportCodec {
+    private static final Pattern STANZA_ID = Pattern.compile("[0-9a-f-]{36}");
+    private static final Pattern LABEL = Pattern.compile("[0-9]{8}-[0-9]{6}F(_[0-9]{8}-[0-9]{6}[DI])?");
+    private static final Pattern SEGMENT = Pattern.compile("[0-9A-F]{24}");
+
     private BackupReportCodec() {}
 
     static BackupFigures encode(BackupReport report) {
@@ -44,15 +49,15 @@ final class BackupReportCodec {
                         .filter(alarm -> message.getAlarmsList().contains(alarm.word()))
                         .collect(Collectors.toSet()),
                 new RepositoryReport(
-                        matching(message.getStanzaId(), "[0-9a-f-]{36}"),
-                        matching(message.getNewestBackup(), "[0-9]{8}-[0-9]{6}F(_[0-9]{8}-[0-9]{6}[DI])?"),
-                        matching(message.getLastSegment(), "[0-9A-F]{24}"),
+                        matching(message.getStanzaId(), STANZA_ID),
+                        matching(message.getNewestBackup(), LABEL),
+                        matching(message.getLastSegment(), SEGMENT),
                         age(message.hasFailedVerificationAgeMs(), message.getFailedVerificationAgeMs()),
                         message.getSuspendsExpiry()));
     }
 
-    private static Optional<String> matching(String text, String pattern) {
-        return text.matches(pattern) ? Optional.of(text) : Optional.empty();
+    private static Optional<String> matching(String text, Pattern pattern) {
+        return pattern.matcher(text).matches() ? Optional.of(text) : Optional.empty();
     }
 
     private static Optional<Duration> age(boolean isKnown, long milliseconds) {

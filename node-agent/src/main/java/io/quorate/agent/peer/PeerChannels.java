@@ -151,4 +151,8 @@ public final class PeerChannels implements AutoCloseable {
     NodeId self() {
         return self;
     }
+
+    ClusterState state() {
+        return topology.get();
+    }
 }

@@ -2,6 +2,7 @@ package io.quorate.agent.peer;
 
 import io.quorate.agent.observation.Latency;
 import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.observation.ReportPace;
 import io.quorate.agent.os.Task;
 import io.quorate.agent.os.TaskRunner;
 import io.quorate.consensus.model.NodeId;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,6 +37,9 @@ public final class StatusReporter implements AutoCloseable {
     private final Map<NodeId, String> problems = new ConcurrentSkipListMap<>();
     private final Map<NodeId, ReportSender> senders = new HashMap<>();
     private final Map<NodeId, CallCompletion> lastOutcomes = new HashMap<>();
+    private final AtomicBoolean isReportRequested = new AtomicBoolean();
+    private final ReportPace pace = new ReportPace();
+    private volatile Duration interval = Duration.ZERO;
     private long sequence;
 
     /**
@@ -51,8 +56,9 @@ public final class StatusReporter implements AutoCloseable {
         this.ownStatus = ownStatus;
     }
 
-    /** Sends a report now and then at the given interval. Call this only once. */
+    /** Sends a report now and then at the given interval, unless {@link ReportPace} omits it. Call this only once. */
     public void start(Duration interval) {
+        this.interval = interval;
         task.start(interval);
     }
 
@@ -61,6 +67,7 @@ public final class StatusReporter implements AutoCloseable {
      * in one report.
      */
     public void reportNow() {
+        isReportRequested.set(true);
         task.runSoon();
     }
 
@@ -71,7 +78,18 @@ public final class StatusReporter implements AutoCloseable {
     }
 
     private void report() {
-        newReport().ifPresent(this::send);
+        long now = System.nanoTime();
+        if (!isReportRequested.getAndSet(false)
+                && ownStatus
+                        .get()
+                        .filter(status -> pace.canWait(status, channels.state(), board.all(), now + interval.toNanos()))
+                        .isPresent()) {
+            return;
+        }
+        newReport().ifPresent(report -> {
+            board.last(channels.self()).ifPresent(own -> pace.sent(own.status(), now));
+            send(report);
+        });
     }
 
     /** Returns the connection problems with other agents that an operator has to fix. May be called from any thread. */
