@@ -16,6 +16,7 @@ import io.quorate.agent.node.LocalServers;
 import io.quorate.agent.node.NodeShutdown;
 import io.quorate.agent.node.StateCheck;
 import io.quorate.agent.observation.FlushedWal;
+import io.quorate.agent.os.RunningTime;
 import io.quorate.agent.os.scheduling.ProtectionMethod;
 import io.quorate.agent.pki.IdentityException;
 import io.quorate.agent.postgres.LocalSocket;
@@ -77,6 +78,7 @@ public final class AgentRun {
      */
     AgentExit run(boolean isBootstrap, Optional<Duration> bootstrapTimeout) {
         end.installShutdownHook();
+        RunningTime.start();
         AgentExit exit = AgentExit.DEFECT;
         try (end) {
             exit = runExclusively(source.atStart().config(), isBootstrap, bootstrapTimeout);

@@ -2,6 +2,7 @@ package io.quorate.agent.fencing;
 
 import io.quorate.agent.os.BootClock;
 import io.quorate.agent.os.ProcessStatus;
+import io.quorate.agent.os.RunningTime;
 import io.quorate.agent.os.SchedulingClass;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -73,9 +74,11 @@ final class GuardSlot {
     }
 
     private boolean isWorking(long pid) {
+        // The clock is read first, so that a stall of the agent does not age the heartbeat.
+        Duration now = clock.now();
         return guardStatus(pid).filter(status -> !status.isStopped()).isPresent()
                 && files.lastRound(name, pid)
-                        .filter(round -> clock.now().minus(round).compareTo(MAX_ROUND_AGE) <= 0)
+                        .filter(round -> now.minus(round).compareTo(MAX_ROUND_AGE) <= 0)
                         .isPresent();
     }
 
@@ -136,7 +139,7 @@ final class GuardSlot {
         return started != null
                 && started.process().isAlive()
                 && files.lastRound(name, started.process().pid()).isEmpty()
-                && System.nanoTime() - started.at() < START_TIMEOUT.toNanos();
+                && RunningTime.nanoTime() - started.at() < START_TIMEOUT.toNanos();
     }
 
     /** Kills any stalled guard in this slot and starts a new one. Does not wait for its first round. */
@@ -144,7 +147,7 @@ final class GuardSlot {
         liveGuardPid().ifPresent(this::killProcess);
         files.deleteLastRound(name);
         Process process = program.start(dataDirectory, leaseDirectory, name);
-        lastStart = new Started(process, System.nanoTime());
+        lastStart = new Started(process, RunningTime.nanoTime());
         LOG.atInfo().addKeyValue("seat", name).addKeyValue("pid", process.pid()).log("guard started");
     }
 

@@ -61,8 +61,8 @@ public final class Programs {
     public ProgramRun run(
             List<String> command, Map<String, String> environment, Duration deadline, Consumer<String> reader)
             throws IOException, InterruptedException {
-        long end = System.nanoTime() + deadline.toNanos();
-        return run(command, environment, started -> () -> Duration.ofNanos(end - System.nanoTime()), reader);
+        long end = RunningTime.nanoTime() + deadline.toNanos();
+        return run(command, environment, started -> () -> Duration.ofNanos(end - RunningTime.nanoTime()), reader);
     }
 
     /** Decides how long a program may run. The limit may be extended while it runs. */

@@ -1,5 +1,6 @@
 package io.quorate.agent.service;
 
+import io.quorate.agent.os.RunningTime;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
@@ -28,19 +29,19 @@ public final class StopWait {
             Future<?> stopped, NodeStopRequest order, Supplier<Optional<String>> progress, SystemdNotifier notices)
             throws InterruptedException, ExecutionException, TimeoutException {
         Duration timeout = order.limit().time().plus(OTHER_STEPS);
-        long end = System.nanoTime() + timeout.toNanos();
+        long end = RunningTime.nanoTime() + timeout.toNanos();
         Optional<String> reported = Optional.empty();
-        while (!hasCompleted(stopped, Math.min(BETWEEN_REPORTS.toNanos(), end - System.nanoTime()))) {
+        while (!hasCompleted(stopped, Math.min(BETWEEN_REPORTS.toNanos(), end - RunningTime.nanoTime()))) {
             Optional<String> current = progress.get();
             if (current.isPresent() && !current.equals(reported)) {
                 reported = current;
                 order.report(current.get());
                 if (!order.limit().isFixed()) {
-                    end = System.nanoTime() + timeout.toNanos();
+                    end = RunningTime.nanoTime() + timeout.toNanos();
                     notices.stopping(timeout.plus(SYSTEMD_RESERVE));
                 }
             }
-            if (System.nanoTime() - end >= 0) {
+            if (RunningTime.nanoTime() - end >= 0) {
                 throw new TimeoutException();
             }
         }

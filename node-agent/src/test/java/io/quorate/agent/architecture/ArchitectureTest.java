@@ -236,6 +236,7 @@ class ArchitectureTest {
             "TaskRunner",
             "DeadlineFence",
             "ServerWatch",
+            "RunningTime",
             "AgentLoop",
             "LoopThreads",
             "ProposalRouter",

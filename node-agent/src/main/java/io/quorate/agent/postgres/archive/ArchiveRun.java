@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /** One run of archive_command on its own thread, so that the caller can do other work while a slow archive receives the file. */
@@ -28,7 +27,7 @@ record ArchiveRun(Path file, Duration limit, FutureTask<ProgramRun> task) {
     /** Returns the result, or empty if the command is still running at the deadline. An interrupt kills the command. */
     Optional<ProgramRun> await(Deadline deadline) throws OperationFailed, InterruptedException {
         try {
-            return Optional.of(task.get(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS));
+            return Optional.of(deadline.await(task));
         } catch (TimeoutException stillRunning) {
             return Optional.empty();
         } catch (ExecutionException e) {

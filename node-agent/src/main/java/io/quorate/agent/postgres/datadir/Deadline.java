@@ -2,16 +2,21 @@ package io.quorate.agent.postgres.datadir;
 
 import io.quorate.agent.os.ProcessWork;
 import io.quorate.agent.os.Progress;
+import io.quorate.agent.os.RunningTime;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Limits how long an operation may continue, on the monotonic clock. A deadline is either fixed ({@link #in}) or is extended for as long as the
+ * Limits how long an operation may continue, in {@link RunningTime}. A deadline is either fixed ({@link #in}) or is extended for as long as the
  * operation makes progress ({@link #afterStall}). Thread-safe.
  */
 public final class Deadline {
@@ -35,7 +40,7 @@ public final class Deadline {
         this.onProgramStart = onProgramStart;
         this.length = length;
         this.progress = progress;
-        this.nextMeasurementNanos = System.nanoTime();
+        this.nextMeasurementNanos = RunningTime.nanoTime();
         this.endNanos = nextMeasurementNanos + length.toNanos();
     }
 
@@ -97,7 +102,7 @@ public final class Deadline {
     /** Counts a completed step as progress. This has no effect on a fixed deadline. */
     public void noteProgress() {
         if (!isFixed()) {
-            extendTo(System.nanoTime() + length.toNanos());
+            extendTo(RunningTime.nanoTime() + length.toNanos());
         }
     }
 
@@ -119,15 +124,15 @@ public final class Deadline {
     /** Returns the time that is left if there is no further progress; zero when the deadline has passed. */
     public Duration remaining() {
         progress.ifPresent(this::measure);
-        return Duration.ofNanos(Math.max(0, endNanos - System.nanoTime()));
+        return Duration.ofNanos(Math.max(0, endNanos - RunningTime.nanoTime()));
     }
 
     private synchronized void measure(Progress measured) {
-        if (System.nanoTime() - nextMeasurementNanos < 0) {
+        if (RunningTime.nanoTime() - nextMeasurementNanos < 0) {
             return;
         }
         Optional<?> value = measured.measure();
-        long now = System.nanoTime();
+        long now = RunningTime.nanoTime();
         nextMeasurementNanos = now + measurementIntervalNanos();
         if (value.isPresent() && !value.equals(lastValue)) {
             lastValue = value;
@@ -168,6 +173,19 @@ public final class Deadline {
     public int remainingSeconds() {
         return (int) Math.max(
                 1, Math.min(Integer.MAX_VALUE, remaining().plusMillis(999).toSeconds()));
+    }
+
+    /** Waits for a result. A plain timed wait would also expire during a stall of the agent. */
+    public <T> T await(Future<T> result) throws InterruptedException, ExecutionException, TimeoutException {
+        while (true) {
+            try {
+                return result.get(remaining().plusMillis(hasPassed() ? 0 : 1).toMillis(), TimeUnit.MILLISECONDS);
+            } catch (TimeoutException late) {
+                if (hasPassed()) {
+                    throw late;
+                }
+            }
+        }
     }
 
     /** Polls the condition until it holds, and fails if the deadline passes first. */

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.health;
 
+import io.quorate.agent.os.RunningTime;
 import io.quorate.agent.postgres.datadir.Deadline;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -8,7 +9,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
@@ -18,7 +18,7 @@ import java.util.function.Consumer;
  */
 final class BackgroundCall<T> {
     private final CompletableFuture<T> result = new CompletableFuture<>();
-    private final long startedAt = System.nanoTime();
+    private final long startedAt = RunningTime.nanoTime();
     private volatile Optional<Duration> duration = Optional.empty();
 
     BackgroundCall(Executor threads, Callable<T> request) {
@@ -37,7 +37,7 @@ final class BackgroundCall<T> {
     /** Returns the result, or empty if the request is still running at the deadline. */
     Optional<T> await(Deadline deadline) throws SQLException, InterruptedException {
         try {
-            return Optional.of(result.get(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS));
+            return Optional.of(deadline.await(result));
         } catch (TimeoutException late) {
             return Optional.empty();
         } catch (ExecutionException e) {
@@ -54,7 +54,7 @@ final class BackgroundCall<T> {
 
     /** Returns how long the request has been running, or how long it took. */
     Duration elapsed() {
-        return duration.orElseGet(() -> Duration.ofNanos(System.nanoTime() - startedAt));
+        return duration.orElseGet(() -> Duration.ofNanos(RunningTime.nanoTime() - startedAt));
     }
 
     /** Passes the result, whenever it arrives, to an action that releases it. */

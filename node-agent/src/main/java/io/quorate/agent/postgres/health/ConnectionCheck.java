@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.health;
 
+import io.quorate.agent.os.RunningTime;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.health.Activity.State;
 import io.quorate.agent.postgres.session.RefusedByServer;
@@ -29,7 +30,7 @@ final class ConnectionCheck {
     private Optional<BackgroundCall<Optional<ServerSession>>> pending = Optional.empty();
     private OptionalLong waitingSince = OptionalLong.empty();
     private boolean isLogin;
-    private long lastCheck = System.nanoTime() - OVERLOAD_INTERVAL.toNanos();
+    private long lastCheck = RunningTime.nanoTime() - OVERLOAD_INTERVAL.toNanos();
     private Deadline endOfSession = Deadline.in(Duration.ZERO);
     private Deadline endOfOverload = Deadline.in(Duration.ZERO);
 
@@ -75,7 +76,7 @@ final class ConnectionCheck {
     }
 
     private boolean isDue(long postmaster) {
-        long elapsed = System.nanoTime() - lastCheck;
+        long elapsed = RunningTime.nanoTime() - lastCheck;
         if (endOfOverload.hasPassed()) {
             return endOfSession.hasPassed() || elapsed >= BETWEEN_PROBES.toNanos();
         }
@@ -85,7 +86,7 @@ final class ConnectionCheck {
     private BackgroundCall<Optional<ServerSession>> start() {
         boolean isRetry = waitingSince.isPresent();
         if (!isRetry) {
-            waitingSince = OptionalLong.of(System.nanoTime());
+            waitingSince = OptionalLong.of(RunningTime.nanoTime());
             isLogin = endOfSession.hasPassed() && endOfOverload.hasPassed();
         }
         if (!isLogin) {
@@ -106,13 +107,13 @@ final class ConnectionCheck {
     private void finished() {
         pending = Optional.empty();
         waitingSince = OptionalLong.empty();
-        lastCheck = System.nanoTime();
+        lastCheck = RunningTime.nanoTime();
     }
 
     /** Returns how long the current check has been waiting, or empty if it is not late. */
     Optional<Duration> delay() {
         return waitingSince.stream()
-                .mapToObj(since -> Duration.ofNanos(System.nanoTime() - since))
+                .mapToObj(since -> Duration.ofNanos(RunningTime.nanoTime() - since))
                 .filter(waited -> waited.compareTo(ObservationSessions.LATE) >= 0)
                 .findFirst();
     }

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.health;
 
+import io.quorate.agent.os.RunningTime;
 import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.health.Activity.Processes;
@@ -35,7 +36,7 @@ public final class ServerProgress {
     private OptionalLong lastFlushProgress = OptionalLong.empty();
 
     public ServerProgress(long postmaster, ServerFiles files, ResponseTimeouts timeouts) {
-        this(timeouts, new ActivitySampler(postmaster, files), System::nanoTime);
+        this(timeouts, new ActivitySampler(postmaster, files), RunningTime::nanoTime);
     }
 
     ServerProgress(ResponseTimeouts timeouts, LongFunction<Activity> sampler, LongSupplier nanoTime) {

@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.os.ProcessStatus;
+import io.quorate.agent.os.RunningTime;
 import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import java.time.Duration;
@@ -45,7 +46,7 @@ final class AwaitedWal {
                 () -> processes.all().stream()
                         .flatMap(pid -> awaitedBy(pid, files).stream())
                         .findAny(),
-                System::nanoTime);
+                RunningTime::nanoTime);
     }
 
     AwaitedWal(Supplier<Optional<String>> sampler, LongSupplier nanoTime) {

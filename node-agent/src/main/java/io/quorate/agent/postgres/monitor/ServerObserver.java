@@ -19,7 +19,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -92,7 +91,7 @@ public final class ServerObserver implements AutoCloseable {
         }
         Duration limit = last.isPresent() ? LIMIT : FIRST_LIMIT;
         try {
-            ServerObservation seen = answer.get(limit.toMillis(), TimeUnit.MILLISECONDS);
+            ServerObservation seen = Deadline.in(limit).await(answer);
             last = Optional.of(seen);
             return seen;
         } catch (TimeoutException e) {

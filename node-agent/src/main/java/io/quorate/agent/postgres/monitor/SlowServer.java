@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.monitor;
 
 import io.quorate.agent.observation.ServerObservation;
+import io.quorate.agent.os.RunningTime;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.health.ServerProgress;
@@ -90,7 +91,7 @@ final class SlowServer {
      * @param waited how long this observation has waited
      */
     synchronized boolean excusesQuery(Duration waited, boolean isWalWaiting) {
-        long now = System.nanoTime();
+        long now = RunningTime.nanoTime();
         lateSince = OptionalLong.of(lateSince.orElse(now - waited.toNanos()));
         return excusesConnection(Duration.ofNanos(now - lateSince.getAsLong()), isWalWaiting);
     }
@@ -103,7 +104,7 @@ final class SlowServer {
         } else {
             // The session is abandoned now. The wait for its replacement continues this wait, and gets no time limit of
             // its own.
-            lateSince = OptionalLong.of(System.nanoTime() - waited.toNanos());
+            lateSince = OptionalLong.of(RunningTime.nanoTime() - waited.toNanos());
         }
         return report(isSlow, SLOW_ANSWERS, waited);
     }

@@ -10,7 +10,7 @@ import java.util.OptionalLong;
  * Unflushed WAL with no flush progress is only a suspicion: an aborted transaction leaves WAL that nothing needs
  * flushed, on an idle server for minutes. A probe, which is a small commit, settles it. If the probe completes, all
  * earlier WAL is on disk; if it does not, the disk or the process that must write to it is hung. Times come from
- * {@link System#nanoTime}. This class is not thread-safe.
+ * a monotonic clock. This class is not thread-safe.
  */
 final class WriteProgress {
     /** How long WAL may stay unflushed before a probe is sent. It is longer than a slow disk needs for one flush. */

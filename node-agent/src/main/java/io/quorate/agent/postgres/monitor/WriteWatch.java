@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.monitor;
 
 import io.quorate.agent.os.DaemonThreads;
+import io.quorate.agent.os.RunningTime;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.session.RefusedByServer;
@@ -59,7 +60,7 @@ final class WriteWatch {
             forget();
             watched = postmaster;
         }
-        long now = System.nanoTime();
+        long now = RunningTime.nanoTime();
         progress.observe(inserted, flushed, now);
         if (progress.isProbeDue(now)) {
             progress.probing(now);
@@ -159,7 +160,7 @@ final class WriteWatch {
         if (isAnswered) {
             target.answered();
         } else {
-            target.failed(System.nanoTime());
+            target.failed(RunningTime.nanoTime());
         }
         // If the state was reset in the meantime, the current probe is a different one and is kept.
         probed = probed.filter(current -> current != target);

@@ -1,0 +1,48 @@
+package io.quorate.agent.os;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class RunningTimeTest {
+    private long now;
+    private final RunningTime clock = new RunningTime(() -> now);
+
+    @Test
+    void the_clock_loses_nothing_before_its_start_or_through_ordinary_delays() {
+        now += millis(60_000);
+        assertThat(clock.read()).isEqualTo(now);
+        run(20, 90);
+        assertThat(clock.read()).isEqualTo(now);
+    }
+
+    @Test
+    void a_stall_is_left_out_even_if_another_thread_wakes_first() {
+        run(1, 60_000);
+        assertThat(clock.read()).isEqualTo(millis(600));
+        clock.tick();
+        assertThat(clock.read()).isEqualTo(millis(600));
+    }
+
+    @Test
+    void consecutive_garbage_collections_stop_the_clock_until_they_end() {
+        run(1000, 150);
+        assertThat(clock.read()).isEqualTo(millis(600));
+
+        long lost = now - clock.read();
+        run(101, 0);
+        assertThat(now - clock.read()).isEqualTo(lost);
+        assertThat(clock.tick()).isEqualTo(millis(500));
+    }
+
+    private void run(int ticks, long lateMillis) {
+        for (int i = 0; i < ticks; i++) {
+            now += clock.tick() + millis(lateMillis);
+        }
+    }
+
+    private static long millis(long millis) {
+        return Duration.ofMillis(millis).toNanos();
+    }
+}
