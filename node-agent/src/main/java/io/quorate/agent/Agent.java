@@ -51,6 +51,7 @@ import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.operations.RunningOperations;
 import io.quorate.agent.os.NamedPool;
 import io.quorate.agent.os.ProcUptimeClock;
+import io.quorate.agent.os.RunningTime;
 import io.quorate.agent.os.Scheduler;
 import io.quorate.agent.os.Task;
 import io.quorate.agent.os.TaskRunner;
@@ -521,6 +522,7 @@ public final class Agent implements AutoCloseable {
                 new SystemdStatusSink(clients, notices, epoch),
                 journal,
                 System::nanoTime,
+                RunningTime::nanoTime,
                 LoopThreads.REAL,
                 reason -> exitWithError(log, reason));
     }

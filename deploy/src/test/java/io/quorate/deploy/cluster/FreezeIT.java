@@ -2,11 +2,14 @@ package io.quorate.deploy.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
@@ -101,6 +104,26 @@ class FreezeIT {
             String text = "others frozen, " + round + " (gone after " + untilGone.toMillis() + " ms)";
             incident.report(text, near.with(load), Duration.ZERO);
         }
+    }
+
+    @Tag("slow")
+    @Test
+    void a_standby_that_has_recovered_while_its_agent_was_frozen_is_not_killed(Incident incident) throws IOException {
+        LocalCluster cluster = incident.cluster();
+        String standby = incident.standbys().get(0);
+        long postmaster = cluster.processes(standby).postmaster();
+        long agent = Long.parseLong(
+                Files.readString(cluster.node(standby).resolve("agent.pid")).strip());
+        assertThat(NodeProcesses.signal("STOP", postmaster)).isTrue();
+        // The agent notices the hang within about 3 s, and kills the server after 5.8 s at the earliest.
+        incident.awaitDelay(Duration.ofSeconds(3));
+        assertThat(NodeProcesses.signal("STOP", agent)).isTrue();
+        assertThat(NodeProcesses.signal("CONT", postmaster)).isTrue();
+        incident.awaitDelay(LEASE);
+        cluster.succeed("thaw", standby);
+
+        cluster.awaitHealthy(Incident.STREAMS);
+        assertThat(cluster.processes(standby).postmaster()).isEqualTo(postmaster);
     }
 
     private static Duration remaining(Duration whole, long begun) {

@@ -32,8 +32,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,6 +53,7 @@ public final class AgentLoop implements AutoCloseable {
 
     private final NodeParts parts;
     private final LinkedBlockingQueue<Runnable> changes = new LinkedBlockingQueue<>(QUEUE_LIMIT);
+    private final AtomicReference<@Nullable Runnable> deferred = new AtomicReference<>();
     private final FlushTracker flushTracker = new FlushTracker();
     private final AcknowledgementTracker acknowledgements = new AcknowledgementTracker();
     private final LoopMemory memory;
@@ -63,7 +66,6 @@ public final class AgentLoop implements AutoCloseable {
     private final ServerWatch watch;
     private final PollingRate pollingRate;
     private final LoopPace pace;
-    private final CachingLeaseGuard guardChecks;
     private final Operations operations;
     private final NodeActions actions;
     private final Coordinator coordinator;
@@ -95,22 +97,17 @@ public final class AgentLoop implements AutoCloseable {
      */
     public AgentLoop(NodeParts given, Function<ClusterState, Optional<String>> exitReason) {
         this.exitReason = exitReason;
-        guardChecks = new CachingLeaseGuard(given.guard(), given.nanoTime());
-        parts = given.with(guardChecks);
+        parts = given.with(new CachingLeaseGuard(given.guard(), given.nanoTime()));
         pace = new LoopPace(parts.nanoTime());
-        memory = new LoopMemory(parts.nanoTime(), parts.crashPolicy());
+        memory = new LoopMemory(parts.nanoTime(), parts.runningTime(), parts.crashPolicy());
         ownStatus = new StatusPublisher(parts, memory);
         requests = new ServerRequests(memory, parts.nanoTime());
-        sync = new SynchronousStandbys(parts.self(), parts.nanoTime());
+        sync = new SynchronousStandbys(parts.self(), parts.runningTime());
         renewals = new Renewals(
                 parts.proposals(), parts.clock(), parts.guard(), parts.margin(), this::post, parts.nanoTime());
         peerRestarts = new PeerRestarts(parts.self(), parts.nanoTime());
         ownEpoch = new OwnEpoch(parts.self(), parts.clock());
-        watch = new ServerWatch(
-                parts.server(),
-                parts.processes(),
-                this::generation,
-                (observation, generation) -> post(() -> onObservation(observation, generation)));
+        watch = new ServerWatch(parts.server(), parts.processes(), this::generation, this::deliver);
         pollingRate = new PollingRate(parts.self(), parts.nanoTime());
         emergencyStop = new EmergencyStop(parts.server(), () -> watch.requestPoll(), parts.threads());
         operations = new Operations(parts.server(), this::post, parts.threads());
@@ -310,6 +307,17 @@ public final class AgentLoop implements AutoCloseable {
         }
     }
 
+    /** Wakes the loop for an observation, or keeps one that has no news for the next iteration. */
+    private void deliver(ServerObservation observation, long generation) {
+        Runnable change = () -> onObservation(observation, generation);
+        if (pace.canWait(observation)) {
+            deferred.set(change);
+        } else {
+            deferred.set(null);
+            post(change);
+        }
+    }
+
     private void run() {
         boolean isRunning = true;
         while (isRunning) {
@@ -350,6 +358,7 @@ public final class AgentLoop implements AutoCloseable {
             change.run();
             change = changes.poll();
         }
+        Optional.ofNullable(deferred.getAndSet(null)).ifPresent(Runnable::run);
     }
 
     private void iterate() {
@@ -388,7 +397,7 @@ public final class AgentLoop implements AutoCloseable {
             requests.update(server.get(), state.lastEpoch());
             NodeView view = view(state, server.get());
             ownStatus.publish(view);
-            pace.plan(view, List.of(renewals.untilDue(state.settings()), guardChecks.untilNextCheck()));
+            pace.plan(view, renewals.untilDue(state.settings()), ports.isAnyFailing());
             suspicionMonitor.expectSleep(pace.remaining().minus(LoopPace.TICK));
         }
         watch.setFastPolling(

@@ -10,7 +10,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps a guard so that its state is read only five times a second. Each check opens about six files, and the loop runs
+ * Wraps a guard so that its state is read at most five times a second. Each check opens about six files, and the loop runs
  * much more often. Any instruction to the guard invalidates the cached state. Confined to the loop thread.
  */
 public final class CachingLeaseGuard implements LeaseGuard {
@@ -38,11 +38,6 @@ public final class CachingLeaseGuard implements LeaseGuard {
         GuardView known = cached;
         boolean isRecent = nanoTime.getAsLong() - cachedAt < CACHE_NANOS;
         return known != null && isRecent ? known : cache(guard.restartMissing());
-    }
-
-    /** Returns the time until {@link #restartMissing} checks the guard again. */
-    Duration untilNextCheck() {
-        return Duration.ofNanos(cachedAt + CACHE_NANOS - nanoTime.getAsLong());
     }
 
     private GuardView cache(GuardView now) {

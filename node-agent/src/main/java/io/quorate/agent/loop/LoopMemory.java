@@ -112,16 +112,16 @@ final class LoopMemory {
     private DetectorResult detectorResult = DetectorResult.NONE;
     private Optional<PortReport> ports = Optional.empty();
 
-    LoopMemory(LongSupplier nanoTime, CrashPolicy crashPolicy) {
+    LoopMemory(LongSupplier nanoTime, LongSupplier runningTime, CrashPolicy crashPolicy) {
         uptime = new Stopwatch(nanoTime);
         uptime.restart();
         crashes = CrashHistory.empty(crashPolicy);
         withoutLease = new Stopwatch(nanoTime);
-        rejectingClients = new Stopwatch(nanoTime);
-        silence = new Stopwatch(nanoTime);
+        rejectingClients = new Stopwatch(runningTime);
+        silence = new Stopwatch(runningTime);
         orphans = new OrphanTracker(nanoTime);
-        starting = new Stopwatch(nanoTime);
-        notStreaming = new Stopwatch(nanoTime);
+        starting = new Stopwatch(runningTime);
+        notStreaming = new Stopwatch(runningTime);
         streaming = new Stopwatch(nanoTime);
         sinceStreamed = new Stopwatch(nanoTime);
         sinceSlots = new Stopwatch(nanoTime);

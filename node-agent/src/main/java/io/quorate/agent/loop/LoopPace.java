@@ -24,12 +24,22 @@ final class LoopPace {
     /** Exceeds the interval between two observations of the server, each of which wakes the loop. */
     static final Duration LONGEST_WAIT = Duration.ofMillis(600);
 
+    /** Exceeds the default interval between two renewals, each of which wakes the loop. */
+    static final Duration LONGEST_IDLE_WAIT = Duration.ofMillis(1100);
+
+    /** Exceeds the timeouts that a change of the server can start while clients are waiting. */
+    static final Duration IDLE_AFTER = Duration.ofSeconds(15);
+
+    private final Stopwatch unchanged;
     private final Stopwatch sinceRenewal;
     private final Stopwatch sincePlanned;
     private Optional<Lease> lease = Optional.empty();
+    private Optional<ServerObservation> server = Optional.empty();
+    private volatile Optional<ServerObservation> idleServer = Optional.empty();
     private Duration planned = Duration.ZERO;
 
     LoopPace(LongSupplier nanoTime) {
+        unchanged = new Stopwatch(nanoTime);
         sinceRenewal = new Stopwatch(nanoTime);
         sincePlanned = new Stopwatch(nanoTime);
     }
@@ -37,36 +47,46 @@ final class LoopPace {
     /** Plans the next iteration after one tick, unless {@link #plan} replaces that. */
     void reset() {
         planned = TICK;
+        idleServer = Optional.empty();
         sincePlanned.restart();
     }
 
     /**
      * Plans the next iteration from the view at the end of this one.
      *
-     * @param holderTimers the times until the duties of a lease holder are due; other nodes ignore them
+     * @param untilRenewal the time until the next renewal, if this node holds the lease
+     * @param isProbeFailing whether a port probe has failed, and may have to be repeated soon
      */
-    void plan(NodeView view, List<Duration> holderTimers) {
+    void plan(NodeView view, Duration untilRenewal, boolean isProbeFailing) {
         reset();
         if (!view.state().lease().equals(lease)) {
             lease = view.state().lease();
             sinceRenewal.restart();
         }
+        unchanged.track(!isProbeFailing && server.equals(Optional.of(view.server())));
+        server = Optional.of(view.server());
         if (!isSteady(view)) {
             return;
         }
-        Duration untilDue = isHolder(view)
-                ? Collections.min(holderTimers)
-                : view.state().isFollowing()
-                        ? LONGEST_WAIT
-                        : view.state()
-                                .settings()
-                                .renewalInterval()
-                                .plus(SuspicionMonitor.OVERDUE)
-                                .minus(sinceRenewal.elapsed());
+        Duration untilOverdue = view.state().isFollowing()
+                ? LONGEST_WAIT
+                : view.state()
+                        .settings()
+                        .renewalInterval()
+                        .plus(SuspicionMonitor.OVERDUE)
+                        .minus(sinceRenewal.elapsed());
+        Duration untilDue = isHolder(view) ? Collections.min(List.of(untilRenewal, untilOverdue)) : untilOverdue;
         // A timer that stays due must not make the loop spin.
         if (untilDue.compareTo(Duration.ZERO) > 0) {
-            planned = Collections.min(List.of(untilDue, LONGEST_WAIT));
+            boolean isIdle = unchanged.elapsed().compareTo(IDLE_AFTER) >= 0;
+            idleServer = isIdle ? server : Optional.empty();
+            planned = Collections.min(List.of(untilDue, isIdle ? LONGEST_IDLE_WAIT : LONGEST_WAIT));
         }
+    }
+
+    /** Returns true if the observation only repeats that the server is idle. May be called from any thread. */
+    boolean canWait(ServerObservation observation) {
+        return idleServer.equals(Optional.of(observation));
     }
 
     /** Returns the time until the next iteration, which is negative if the iteration is overdue. */
@@ -105,9 +125,15 @@ final class LoopPace {
                 ? server.process() == ServerProcess.PRIMARY
                         && server.admitsClients()
                         && !server.writesHang()
+                        && reachesStandbys(view)
                         && view.guard() == GuardView.ARMED
                 : server.process() == ServerProcess.IN_RECOVERY
                         && server.receiver().isStreaming()
                         && view.guard() == GuardView.IDLE;
+    }
+
+    /** Returns false if commits may be waiting for a timer that removes a synchronous standby. */
+    private static boolean reachesStandbys(NodeView view) {
+        return view.memory().ports().filter(report -> report.request() != 0).isEmpty();
     }
 }

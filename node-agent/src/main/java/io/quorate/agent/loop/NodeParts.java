@@ -27,6 +27,7 @@ import java.util.function.Supplier;
  *     cluster
  * @param bootstrapCommand the command to propose if this node becomes the Raft leader before the cluster has been created
  * @param nanoTime the monotonic clock of this process
+ * @param runningTime the same clock without the stalls of this process, for the time limits of servers
  * @param exit called with the reason when the agent must exit, after the server has been killed
  */
 public record NodeParts(
@@ -47,6 +48,7 @@ public record NodeParts(
         StatusSink statuses,
         Journal journal,
         LongSupplier nanoTime,
+        LongSupplier runningTime,
         LoopThreads threads,
         Consumer<String> exit) {
 
@@ -70,6 +72,7 @@ public record NodeParts(
                 statuses,
                 journal,
                 nanoTime,
+                runningTime,
                 threads,
                 exit);
     }

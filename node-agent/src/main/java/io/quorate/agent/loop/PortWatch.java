@@ -99,6 +99,10 @@ final class PortWatch implements AutoCloseable {
                         .filter(last -> last.age().compareTo(UnreachablePrimary.MIN_INTERVAL) < 0)));
     }
 
+    boolean isAnyFailing() {
+        return ports.values().stream().anyMatch(PortHistory::isFailing);
+    }
+
     /** Records that the primary of the epoch has given way, unless that or a later case is already known. */
     void recordGivingWay(Epoch epoch, Duration age) {
         if (learned.filter(last -> last.epoch().compareTo(epoch) >= 0

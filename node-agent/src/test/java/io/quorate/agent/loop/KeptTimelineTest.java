@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class KeptTimelineTest {
     private static final ClusterState ESTABLISHED = ClusterStates.quorum(ClusterStates.healthy());
 
-    private final LoopMemory memory = new LoopMemory(() -> 1, CrashPolicy.DEFAULT);
+    private final LoopMemory memory = new LoopMemory(() -> 1, () -> 1, CrashPolicy.DEFAULT);
 
     @ParameterizedTest
     @EnumSource(

@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class LoopMemoryBuilder {
     private final AtomicLong nanoTime = new AtomicLong();
-    private final LoopMemory memory = new LoopMemory(nanoTime::get, CrashPolicy.DEFAULT);
+    private final LoopMemory memory = new LoopMemory(nanoTime::get, nanoTime::get, CrashPolicy.DEFAULT);
 
     /** Records that the server was seen as the primary in the given epoch. */
     public LoopMemoryBuilder served(Epoch epoch) {

@@ -29,7 +29,7 @@ class LoopMemoryTest {
     private static final Remark FAILURE = StandbyActions.CLONING.failure("no free sender");
 
     private final AtomicLong now = new AtomicLong(1);
-    private final LoopMemory memory = new LoopMemory(now::get, CrashPolicy.DEFAULT);
+    private final LoopMemory memory = new LoopMemory(now::get, now::get, CrashPolicy.DEFAULT);
 
     @BeforeEach
     void fail_a_clone() {
@@ -213,5 +213,20 @@ class LoopMemoryTest {
 
         memory.recordObservation(seen(ServerProcess.PRIMARY), true);
         assertThat(memory.failure()).isEmpty();
+    }
+
+    @Test
+    void a_stall_of_the_agent_does_not_count_as_silence_of_the_server() {
+        AtomicLong running = new AtomicLong();
+        LoopMemory stalled = new LoopMemory(now::get, running::get, CrashPolicy.DEFAULT);
+        stalled.recordObservation(Observations.server(ServerProcess.STARTING).build(), true);
+        stalled.recordObservation(
+                Observations.server(ServerProcess.UNRESPONSIVE).build(), true);
+
+        now.addAndGet(Duration.ofMinutes(2).toNanos());
+        running.addAndGet(Duration.ofSeconds(1).toNanos());
+
+        assertThat(stalled.view().silence()).hasSeconds(1);
+        assertThat(stalled.view().starting()).hasSeconds(1);
     }
 }

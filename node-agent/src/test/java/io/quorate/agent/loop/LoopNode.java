@@ -110,6 +110,7 @@ final class LoopNode {
                 board.sinkOf(id, server.freeze(), hang),
                 notes::add,
                 time::nanoTime,
+                time::nanoTime,
                 LoopThreads.REAL,
                 exits::add);
         AgentLoop loop = new AgentLoop(parts);

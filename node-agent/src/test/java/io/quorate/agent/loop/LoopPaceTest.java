@@ -47,10 +47,15 @@ class LoopPaceTest {
     }
 
     @Test
-    void a_primary_sleeps_until_its_earliest_timer_and_never_spins() {
-        assertThat(primaryWait(PRIMARY, GuardView.ARMED, 900)).hasMillis(190);
+    void a_primary_sleeps_until_its_next_renewal_and_never_spins() {
+        assertThat(primaryWait(PRIMARY, GuardView.ARMED, 900)).isEqualTo(LoopPace.LONGEST_WAIT);
         assertThat(primaryWait(PRIMARY, GuardView.ARMED, 30)).hasMillis(30);
         assertThat(primaryWait(PRIMARY, GuardView.ARMED, -30)).isEqualTo(LoopPace.TICK);
+
+        nanos.addAndGet(Duration.ofMillis(1250).toNanos());
+        assertThat(primaryWait(PRIMARY, GuardView.ARMED, 750))
+                .as("with an unconfirmed renewal")
+                .isEqualTo(LoopPace.TICK);
     }
 
     @Test
@@ -71,6 +76,26 @@ class LoopPaceTest {
                         primaryWait(hanging, GuardView.ARMED, 900),
                         primaryWait(PRIMARY, GuardView.DEAD, 900)))
                 .containsOnly(LoopPace.TICK);
+    }
+
+    @Test
+    void only_an_unchanged_observation_of_an_idle_server_waits_for_the_next_renewal() {
+        standbyWait(HEALTHY, STREAMING);
+        standbyWait(HEALTHY, STREAMING);
+        assertThat(pace.canWait(STREAMING)).isFalse();
+
+        nanos.addAndGet(LoopPace.IDLE_AFTER.toNanos());
+        ClusterState renewed = HEALTHY.change()
+                .lease(HEALTHY.lease().map(lease -> lease.renewed(Optional.empty(), lease.duration())))
+                .build();
+        assertThat(standbyWait(renewed, STREAMING)).isEqualTo(LoopPace.LONGEST_IDLE_WAIT);
+        assertThat(pace.canWait(STREAMING)).isTrue();
+        assertThat(pace.canWait(Observations.server(ServerProcess.UNRESPONSIVE).build()))
+                .isFalse();
+
+        nanos.addAndGet(Duration.ofMillis(1250).toNanos());
+        assertThat(standbyWait(renewed, STREAMING)).isEqualTo(LoopPace.TICK);
+        assertThat(pace.canWait(STREAMING)).isFalse();
     }
 
     private Duration standbyWait(ClusterState state, ServerObservation server) {
@@ -95,7 +120,8 @@ class LoopPaceTest {
                         RenewalView.NOT_DUE,
                         new LoopMemoryBuilder().remembered(),
                         Map.of()),
-                List.of(Duration.ofMillis(untilRenewalMs), Duration.ofMillis(190)));
+                Duration.ofMillis(untilRenewalMs),
+                false);
         return pace.remaining();
     }
 }

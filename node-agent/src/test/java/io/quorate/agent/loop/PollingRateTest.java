@@ -25,7 +25,7 @@ class PollingRateTest {
     private static final Duration MOMENT = Duration.ofMillis(1);
 
     private final AtomicLong nanos = new AtomicLong();
-    private final LoopMemory memory = new LoopMemory(nanos::get, CrashPolicy.DEFAULT);
+    private final LoopMemory memory = new LoopMemory(nanos::get, nanos::get, CrashPolicy.DEFAULT);
     private final PollingRate pollingRate = new PollingRate(ClusterStates.NODE_A, nanos::get);
 
     @Test

@@ -52,7 +52,7 @@ class PostponedHandOverTest {
 
     @Test
     void each_attempt_reports_what_it_is_waiting_for() {
-        LoopMemory memory = new LoopMemory(() -> now, CrashPolicy.DEFAULT);
+        LoopMemory memory = new LoopMemory(() -> now, () -> now, CrashPolicy.DEFAULT);
         memory.operationStarted(OperationCode.SWITCHOVER.named("switchover"), false);
         assertThat(memory.beginHandOver(1)).isTrue();
         assertThat(memory.view().operation()).contains(OperationCode.SWITCHOVER.named("switchover"));

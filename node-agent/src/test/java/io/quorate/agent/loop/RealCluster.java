@@ -105,6 +105,7 @@ final class RealCluster implements AutoCloseable {
                 sinkOf(WITNESS),
                 Journal.NONE,
                 System::nanoTime,
+                System::nanoTime,
                 LoopThreads.REAL,
                 reason -> {}));
     }

@@ -74,6 +74,7 @@ final class RealNode implements AutoCloseable {
                 boundaries.around(StatusSink.class, statuses),
                 Journal.NONE,
                 System::nanoTime,
+                System::nanoTime,
                 LoopThreads.REAL,
                 exits::add));
     }

@@ -27,7 +27,7 @@ class ServerRequestsTest {
             Observations.server(ServerProcess.IN_RECOVERY, Replication.NONE, true);
 
     private final AtomicLong nanoTime = new AtomicLong();
-    private final LoopMemory memory = new LoopMemory(nanoTime::get, CrashPolicy.DEFAULT);
+    private final LoopMemory memory = new LoopMemory(nanoTime::get, nanoTime::get, CrashPolicy.DEFAULT);
     private final ServerRequests coordinator = new ServerRequests(memory, nanoTime::get);
 
     private CompletableFuture<ActionResult<List<PendingRestart>>> requested(ServerRequest order) {

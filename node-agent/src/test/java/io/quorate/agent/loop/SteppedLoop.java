@@ -26,6 +26,10 @@ public final class SteppedLoop {
         return loop.step();
     }
 
+    public boolean isDueSoon() {
+        return loop.isDueSoon();
+    }
+
     /** Runs an iteration unless the real loop would sleep through the next tick. */
     public void tick() {
         if (loop.isDueSoon()) {

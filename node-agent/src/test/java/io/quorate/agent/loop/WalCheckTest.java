@@ -111,6 +111,7 @@ class WalCheckTest {
                 stub(StatusSink.class, Map.of("others", any -> statuses.get())),
                 Journal.NONE,
                 () -> now.toNanos(),
+                () -> now.toNanos(),
                 stub(LoopThreads.class, Map.of("await", args -> await((BooleanSupplier) args[0], (Duration) args[2]))),
                 reason -> {});
         NodeView view = new NodeView(

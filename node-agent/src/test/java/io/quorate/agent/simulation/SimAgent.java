@@ -13,6 +13,7 @@ import io.quorate.agent.observation.CrashPolicy;
 import io.quorate.agent.observation.FlushedWal;
 import io.quorate.agent.observation.HealthReport;
 import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.observation.ReportPace;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.ServerRequest;
 import io.quorate.agent.postgres.ActionResult;
@@ -50,6 +51,8 @@ public final class SimAgent {
     private final SteppedFence fence;
     private final SimWalSteps wal;
     private final Dice dice;
+    private final AgentLog log;
+    private final ReportPace pace = new ReportPace();
     private final Map<NodeId, ReceivedStatus> receivedStatuses = new HashMap<>();
     private final SimLatencies latencies;
     private Optional<HealthReport> health = Optional.empty();
@@ -63,6 +66,7 @@ public final class SimAgent {
 
     private long seenAt = NEVER;
     private long polledAt;
+    private long sequence;
     private boolean isStepDue;
 
     private record ReceivedStatus(NodeStatus status, long nanos) {}
@@ -77,7 +81,7 @@ public final class SimAgent {
         Parts parts = world.parts();
         LeaseClock clock = new LeaseClock(parts.leaseTime(host));
         SimServerPort port = new SimServerPort(host.postgres(), world, threads, dice.split());
-        AgentLog log = new AgentLog(host.raft(), world.network(), process, this::wake, dice.split());
+        this.log = new AgentLog(host.raft(), world.network(), process, this::wake, dice.split());
         PostgresServer server =
                 new SimDoubtSteps(new SimRestartSteps(port, host, world, threads), host.postgres(), world, threads);
         this.wal = new SimWalSteps(server, host.postgres(), world, threads, process);
@@ -100,6 +104,7 @@ public final class SimAgent {
                 parts.statuses(host, new Sink()),
                 Journal.NONE,
                 parts.stopwatch(host),
+                process::runningTime,
                 threads,
                 reason -> host.agentExited(this, reason)));
         host.raft().onChange(() -> process.after(dice.millis(0, 2), log::notifyListeners));
@@ -195,7 +200,9 @@ public final class SimAgent {
             Runnable update = loop.poll();
             process.after(dice.usuallyMillis(1, 15), () -> {
                 update.run();
-                wake();
+                if (loop.isDueSoon()) {
+                    wake();
+                }
                 process.after(dice.millis(0, WATCH_POLL_MILLIS), this::watch);
             });
         } else {
@@ -204,7 +211,11 @@ public final class SimAgent {
     }
 
     private void report() {
-        send();
+        long next = host.clock().nanoTime() + REPORT;
+        if (status.filter(own -> pace.canWait(withHealth(own), log.applied().state(), new Sink().others(), next))
+                .isEmpty()) {
+            send();
+        }
         process.after(REPORT, this::report);
     }
 
@@ -213,10 +224,15 @@ public final class SimAgent {
             return;
         }
         health = latencies.measure();
-        status.map(own -> health.map(own::withHealth).orElse(own))
+        status.ifPresent(own -> pace.sent(withHealth(own), host.clock().nanoTime()));
+        status.map(own -> withHealth(own).withSequence(++sequence))
                 .ifPresent(own -> world.hosts().stream()
                         .filter(other -> other != host && world.layout().exchangeStatus(host.id(), other.id()))
                         .forEach(other -> send(own, other)));
+    }
+
+    private NodeStatus withHealth(NodeStatus own) {
+        return health.map(own::withHealth).orElse(own);
     }
 
     private void send(NodeStatus own, Host other) {
@@ -228,7 +244,13 @@ public final class SimAgent {
     }
 
     private void receive(NodeStatus update) {
-        ReceivedStatus before = receivedStatuses.put(
+        ReceivedStatus before = receivedStatuses.get(update.node());
+        if (before != null
+                && before.status().agentIncarnation().equals(update.agentIncarnation())
+                && before.status().sequence() > update.sequence()) {
+            return;
+        }
+        receivedStatuses.put(
                 update.node(), new ReceivedStatus(update, host.clock().nanoTime()));
         seenAt = NEVER;
         if (before == null || !before.status().differsOnlyInDetails(update)) {

@@ -13,6 +13,8 @@ final class SimProcess {
     private boolean isStopped;
     private boolean isSuspended;
     private boolean isDead;
+    private long runningTime;
+    private long countedUntil;
 
     SimProcess(Events events) {
         this.events = events;
@@ -47,21 +49,25 @@ final class SimProcess {
 
     /** Stops the process as SIGSTOP does. */
     void stop() {
+        countTime();
         isStopped = true;
     }
 
     /** Continues the process as SIGCONT does. */
     void continueRunning() {
+        countTime();
         isStopped = false;
         catchUp();
     }
 
     /** Pauses the process because its machine is suspended. */
     void suspend() {
+        countTime();
         isSuspended = true;
     }
 
     void resume() {
+        countTime();
         isSuspended = false;
         catchUp();
     }
@@ -76,5 +82,16 @@ final class SimProcess {
     void die() {
         isDead = true;
         missed.clear();
+    }
+
+    /** Returns the simulated time without the periods in which the process did not run. */
+    long runningTime() {
+        countTime();
+        return runningTime;
+    }
+
+    private void countTime() {
+        runningTime += isRunning() ? events.now() - countedUntil : 0;
+        countedUntil = events.now();
     }
 }

@@ -177,7 +177,8 @@ class SitesSimulationTest {
     private record Cost(double failoverMillis, double messages) {}
 
     private static Cost cost(int replicas) {
-        int runs = Math.max(1, RUNS / 250);
+        // A single failover takes between 0.35 and 0.9 s. Runs without replicas are cheap.
+        int runs = Math.max(replicas == 0 ? 10 : 3, RUNS / 250);
         double nanos = 0;
         double messages = 0;
         for (int seed = 0; seed < runs; seed++) {
