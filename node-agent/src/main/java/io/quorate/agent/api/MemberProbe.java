@@ -88,11 +88,8 @@ record MemberProbe(NodeId self, Supplier<ClusterView> views, Receiver receiver, 
         try {
             now = receiver.lastFrom(member.id());
         } catch (IOException e) {
-            // A server that is down has no WAL receiver.
             return CompletableFuture.completedFuture(
-                    before.isPresent() || receivedFrom(member).isPresent()
-                            ? List.of(self + " could not check its WAL receiver: " + e.getMessage())
-                            : List.of());
+                    List.of(self + " could not check its WAL receiver: " + e.getMessage()));
         }
         if (now.isPresent()
                 && before.isPresent()

@@ -120,6 +120,16 @@ final class MemberProbeTest {
     }
 
     @Test
+    void a_failed_query_is_not_silence_whatever_this_node_last_reported() {
+        cluster = () -> healthy().silent(A).silent(B);
+        receiver = member -> {
+            throw new IOException("timeout");
+        };
+        assertThat(probe(closed.getLocalPort(), closed.getLocalPort(), LONG).join())
+                .containsExactly("node-b could not check its WAL receiver: timeout");
+    }
+
+    @Test
     void a_check_that_fails_on_this_node_is_not_silence() {
         assertThat(PortProbe.objection(InetSocketAddress.createUnresolved("node-a", 5432), SHORT))
                 .hasValueSatisfying(text -> assertThat(text).startsWith("could not be checked"));

@@ -1,11 +1,13 @@
 package io.quorate.agent.postgres.monitor;
 
+import io.quorate.agent.os.ProcessStatus;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
@@ -34,7 +36,21 @@ public record LastWalMessage(String time, Duration age) {
                             row.get(0).orElseThrow(),
                             Duration.ofSeconds(Long.parseLong(row.get(1).orElseThrow()))));
         } catch (SQLException e) {
+            if (!mayHaveReceiver(server)) {
+                return Optional.empty();
+            }
             throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    /** Looks for the process, because a server that is starting, overloaded or rejecting the agent can still receive WAL. */
+    private static boolean mayHaveReceiver(ServerContext server) {
+        try {
+            return server.processes().all().stream()
+                    .anyMatch(pid ->
+                            String.join(" ", ProcessStatus.argumentsOf(pid)).contains(": walreceiver"));
+        } catch (UncheckedIOException unknown) {
+            return true;
         }
     }
 }
