@@ -60,18 +60,13 @@ final class PollingRate {
                 && memory.promise().isEmpty());
         boolean isPromiseAwaited =
                 awaitsPromise.isRunning() && awaitsPromise.elapsed().compareTo(MAX_FOR_PROMISE) < 0;
-        boolean isTarget =
-                state.switchover().filter(asked -> asked.to().equals(self)).isPresent();
         // A stopped server need not be polled, because the start operation reports when it is done. Every operation
         // ends with an observation.
         boolean isUp =
                 server.filter(seen -> seen.process() != ServerProcess.DOWN).isPresent();
         return isUp
                 && memory.operation().isEmpty()
-                && (isExitNear
-                        || isPromiseAwaited
-                        || isAdmissionNear
-                        || (isTarget && state.lease().isPresent()));
+                && (isExitNear || isPromiseAwaited || isAdmissionNear || ReportUrgency.isPositionAwaited(state, self));
     }
 
     /** Returns true if this node has just been promoted and clients are waiting for its standbys to confirm. */

@@ -33,6 +33,8 @@ final class ServerWatch implements AutoCloseable {
     private final Semaphore pollRequests = new Semaphore(0);
     private final Thread thread;
     private Optional<Long> subscribed = Optional.empty();
+    private Optional<PendingObservation> delivered = Optional.empty();
+    private long deliveredAtNanos;
     private boolean isExitSignaled;
     private volatile boolean isFastPolling;
     private volatile boolean isClosed;
@@ -82,7 +84,11 @@ final class ServerWatch implements AutoCloseable {
         while (!isClosed) {
             PendingObservation look = poll();
             try {
-                look.deliver();
+                if (!isRepeated(look)) {
+                    delivered = Optional.of(look);
+                    deliveredAtNanos = System.nanoTime();
+                    look.deliver();
+                }
                 pause(look.observation());
             } catch (InterruptedException closed) {
                 Thread.currentThread().interrupt();
@@ -116,6 +122,17 @@ final class ServerWatch implements AutoCloseable {
                 return;
             }
         }
+    }
+
+    /** Returns true if a new primary is unchanged while it waits for its standbys, which the loop needs to learn only once per tick. */
+    private boolean isRepeated(PendingObservation next) {
+        return isFastPolling
+                && next.observation.process() == ServerProcess.PRIMARY
+                && !next.observation.admitsClients()
+                && System.nanoTime() - deliveredAtNanos < LoopPace.TICK.toNanos()
+                && delivered
+                        .filter(last -> last.before == next.before && last.observation.equals(next.observation))
+                        .isPresent();
     }
 
     private void subscribeToExit(Optional<Long> postmaster) {

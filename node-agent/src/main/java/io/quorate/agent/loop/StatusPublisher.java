@@ -56,10 +56,8 @@ final class StatusPublisher {
         NodeStatus status =
                 written.isInMaintenance() ? written.orTimeline(published.flatMap(NodeStatus::timeline)) : written;
         boolean isUrgent = published
-                .filter(status::differsOnlyInDetails)
-                .filter(before ->
-                        view.state().switchover().isEmpty() || before.lsn().equals(status.lsn()))
-                .isEmpty();
+                .map(before -> ReportUrgency.isUrgent(view.state(), before, status))
+                .orElse(true);
         isUrgent |= view.state().settings().eagerFailover()
                 && sinceUrgent.elapsed().compareTo(SuspicionMonitor.REPORT_INTERVAL) >= 0;
         if (isUrgent) {

@@ -110,11 +110,14 @@ public record NodeStatus(
      * messages.
      */
     public boolean differsOnlyInDetails(NodeStatus other) {
+        return hasSameCondition(other) && promise.equals(other.promise) && awaitedOperation().equals(other.awaitedOperation());
+    }
+
+    /** Works like {@link #differsOnlyInDetails}, but also ignores the promise and the operation. */
+    public boolean hasSameCondition(NodeStatus other) {
         return role == other.role
                 && state == other.state
-                && promise.equals(other.promise)
                 && unreachableEpoch.equals(other.unreachableEpoch)
-                && awaitedOperation().equals(other.awaitedOperation())
                 && notElectable.equals(other.notElectable)
                 && ports.map(PortReport::urgentValues).equals(other.ports.map(PortReport::urgentValues))
                 && leavesSync == other.leavesSync
@@ -123,7 +126,7 @@ public record NodeStatus(
     }
 
     /** Leaves out the periodic check of the replication slots, for which no other node waits. */
-    private Optional<Operation> awaitedOperation() {
+    public Optional<Operation> awaitedOperation() {
         return operation.filter(running -> running.code() != OperationCode.MAINTAIN_SLOTS);
     }
 
