@@ -15,12 +15,15 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Decides whether a former primary postpones its start until its successor accepts clients. Crash recovery flushes the
+ * Decides whether a former primary postpones its start until clients have reached its successor. Crash recovery flushes the
  * whole data directory, which slows the promotion down if the nodes share storage or processors.
  */
 final class DeferredStart {
     /** Bounds the delay, and with it the cost of wrongly assuming that this node is not needed. */
     static final Duration LIMIT = Duration.ofMillis(1500);
+
+    /** The time that clients get to connect to the successor and to commit. */
+    private static final Duration RECONNECTION = Duration.ofMillis(150);
 
     private DeferredStart() {}
 
@@ -46,12 +49,8 @@ final class DeferredStart {
                 && cluster.holder()
                         .filter(holder -> !holder.equals(view.self()))
                         .isPresent();
-        boolean isFinished = cluster.primary()
-                .flatMap(cluster::fresh)
-                .flatMap(NodeStatus::admitsClients)
-                .orElse(false);
         return (isReleased || hasSuccessor)
-                && !isFinished
+                && view.memory().otherPrimaryOpen().compareTo(RECONNECTION) < 0
                 && state.sync()
                         .filter(record -> othersSuffice(record, cluster, view.self()))
                         .isPresent();

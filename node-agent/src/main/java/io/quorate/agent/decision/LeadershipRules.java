@@ -94,7 +94,10 @@ final class LeadershipRules {
         boolean rejectsClients = primary.flatMap(view.cluster()::fresh)
                 .flatMap(NodeStatus::admitsClients)
                 .equals(Optional.of(false));
-        if (primary.isEmpty() || !isSettled || rejectsClients) {
+        // The first renewal precedes the promotion. Until the second one, clients are still reconnecting.
+        boolean isNew = !view.state().isLeasePaused()
+                && view.state().lease().filter(lease -> lease.renewals() == 1).isPresent();
+        if (primary.isEmpty() || !isSettled || rejectsClients || isNew) {
             return Optional.empty();
         }
         Layout layout = view.state().layout();

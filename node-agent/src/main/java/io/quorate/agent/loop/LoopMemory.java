@@ -85,6 +85,7 @@ final class LoopMemory {
     private final UnfinishedRequest unfinished;
     private final Stopwatch uptime;
     private final Stopwatch withoutLease;
+    private final Stopwatch otherPrimaryOpen;
     private final Stopwatch rejectingClients;
     private CrashHistory crashes;
     private Duration backoff = Duration.ZERO;
@@ -117,6 +118,7 @@ final class LoopMemory {
         uptime.restart();
         crashes = CrashHistory.empty(crashPolicy);
         withoutLease = new Stopwatch(nanoTime);
+        otherPrimaryOpen = new Stopwatch(nanoTime);
         rejectingClients = new Stopwatch(runningTime);
         silence = new Stopwatch(runningTime);
         orphans = new OrphanTracker(nanoTime);
@@ -146,6 +148,7 @@ final class LoopMemory {
                         && sinceFailedOperation.elapsed().compareTo(backoff) < 0,
                 servedEpoch,
                 withoutLease.elapsed(),
+                otherPrimaryOpen.elapsed(),
                 failedEpoch,
                 rejoin.isRewindTried(),
                 rejoin.canResumeRewind(),
@@ -189,6 +192,8 @@ final class LoopMemory {
             confirmedEpoch = Optional.empty();
         }
         rejectingClients.track(action != NodeAction.CLOSE_PORT && BlockedClients.areRejected(view));
+        otherPrimaryOpen.track(view.others().values().stream()
+                .anyMatch(seen -> seen.isFresh() && seen.status().acceptsWrites()));
         withoutLease.track(view.state()
                 .lease()
                 .filter(lease -> lease.holder().equals(view.self()))

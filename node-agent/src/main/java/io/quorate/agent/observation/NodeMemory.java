@@ -15,6 +15,7 @@ import java.util.Optional;
  * @param isBackingOff whether an operation has just failed, so that the next one must wait
  * @param servedEpoch the last epoch in which this agent observed its own server as the primary
  * @param withoutLease how long this agent has known that it does not hold the lease; zero while it does
+ * @param otherPrimaryOpen how long this agent has known that another node accepts writes; zero if none does
  * @param failedEpoch the last epoch in which this node held the lease but failed to become or remain the primary
  * @param rewindTried whether a rewind has completed or been abandoned since the node last streamed
  * @param canResumeRewind whether an interrupted rewind can be resumed and has not been abandoned
@@ -54,6 +55,7 @@ public record NodeMemory(
         boolean isBackingOff,
         Optional<Epoch> servedEpoch,
         Duration withoutLease,
+        Duration otherPrimaryOpen,
         Optional<Epoch> failedEpoch,
         boolean rewindTried,
         boolean canResumeRewind,

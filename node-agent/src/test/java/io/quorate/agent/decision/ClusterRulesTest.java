@@ -362,6 +362,15 @@ class ClusterRulesTest {
     }
 
     @Test
+    void leadership_stays_where_it_is_until_the_new_primarys_second_renewal() {
+        Lease first = new Lease(NODE_A, EPOCH, Duration.ofSeconds(6), 1, "a test", Optional.empty(), 0);
+        ClusterState state =
+                ClusterStates.healthy().change().lease(Optional.of(first)).build();
+        assertThat(decide(seenFrom(coordinatorView(state, standby(NODE_B), standby(NODE_C)), NODE_A)))
+                .isInstanceOf(Wait.class);
+    }
+
+    @Test
     void leadership_is_moved_to_a_reachable_witness_rather_than_to_a_standby() {
         ClusterState state = withWitness(ClusterStates.healthy());
         assertThat(decide(seenFrom(coordinatorView(state, standby(NODE_B), witness()), NODE_A)))

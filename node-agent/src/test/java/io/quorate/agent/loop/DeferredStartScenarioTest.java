@@ -15,7 +15,7 @@ class DeferredStartScenarioTest {
     private static final Duration SOON = Duration.ofSeconds(3);
 
     @Test
-    void a_former_primary_starts_when_its_successor_accepts_clients() {
+    void a_former_primary_starts_when_clients_have_had_time_to_reach_its_successor() {
         try (LoopCluster cluster = LoopCluster.healthy()) {
             Gate promotion = crashPrimary(cluster);
             assertThat(cluster.a().server().isRunning()).as(cluster.toString()).isFalse();
@@ -23,8 +23,12 @@ class DeferredStartScenarioTest {
 
             promotion.open();
             cluster.passUntil(SOON, "node-b serves", () -> cluster.isServedIn(2));
+            cluster.settle();
+            assertThat(cluster.a().server().isRunning()).as(cluster.toString()).isFalse();
             cluster.passUntil(
-                    LoopCluster.STEP, "node-a runs", () -> cluster.a().server().isRunning());
+                    Duration.ofMillis(500),
+                    "node-a runs",
+                    () -> cluster.a().server().isRunning());
         }
     }
 
