@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.datadir;
 import io.quorate.agent.os.LeftOverPrograms;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
+import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.format.ControlData;
@@ -47,6 +48,7 @@ public final class PostgresPrograms {
     private final ServerConfig settings;
     private final ServerAccount account;
     private final ServerFiles files;
+    private volatile Optional<ParsedControl> parsedControl = Optional.empty();
     private final Programs programs = new Programs();
     private final LeftOverPrograms leftOvers;
     private final Optional<Integer> majorVersion;
@@ -202,6 +204,23 @@ public final class PostgresPrograms {
             throw new OperationFailed("could not parse the output of pg_controldata for " + data, e);
         }
     }
+
+    /** Returns the control data of this node's server. Runs pg_controldata only if the file's content has changed since the last call. */
+    public ControlData currentControlData(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        String content = RawText.read(files.control());
+        Optional<ParsedControl> known =
+                parsedControl.filter(last -> last.content().equals(content));
+        if (known.isPresent()) {
+            return known.get().data();
+        }
+        ControlData data = controlData(files.data(), deadline);
+        if (RawText.read(files.control()).equals(content)) {
+            parsedControl = Optional.of(new ParsedControl(content, data));
+        }
+        return data;
+    }
+
+    private record ParsedControl(String content, ControlData data) {}
 
     /**
      * Signals the running server to reload its configuration, without a session. There is no confirmation that it

@@ -9,18 +9,12 @@ import io.quorate.agent.postgres.format.ControlFile;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.attribute.FileTime;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.Optional;
 
-/** Reads and caches the control file of a server that cannot be queried. Only one thread may use an instance. */
+/** Reads the control file of a server that cannot be queried. */
 public final class ControlFileWatch {
-    private static final Duration SETTLED = Duration.ofSeconds(1);
 
     private final ServerContext context;
-    private Optional<FileTime> readAt = Optional.empty();
-    private Optional<ControlData> last = Optional.empty();
 
     public ControlFileWatch(ServerContext context) {
         this.context = context;
@@ -48,16 +42,7 @@ public final class ControlFileWatch {
      */
     public Optional<ControlData> read(Deadline deadline) throws InterruptedException {
         try {
-            FileTime changed = Files.getLastModifiedTime(context.files().control());
-            if (!readAt.equals(Optional.of(changed))) {
-                // Two changes may have the same modification time, so a file that was just written is read again next
-                // time.
-                boolean isSettled = changed.toInstant().plus(SETTLED).isBefore(Instant.now());
-                last = Optional.of(
-                        context.programs().controlData(context.files().data(), deadline));
-                readAt = Optional.of(changed).filter(time -> isSettled);
-            }
-            return last;
+            return Optional.of(context.programs().currentControlData(deadline));
         } catch (IOException | OperationFailed e) {
             return Optional.empty();
         }

@@ -12,7 +12,6 @@ import io.quorate.agent.postgres.progress.ServerWork;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -26,12 +25,12 @@ import org.slf4j.LoggerFactory;
 public final class ServerStop {
     private static final Logger LOG = LoggerFactory.getLogger(ServerStop.class);
     private static final Duration POLL = Duration.ofMillis(5);
+    private static final Duration PROMPT_EXIT = Duration.ofMillis(200);
     private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
 
     private final ServerContext context;
     private final BooleanSupplier mayContinue;
     private byte[] lastControl = {};
-    private Optional<ControlData> shutDownData = Optional.empty();
 
     /**
      * Creates a stop that waits for as long as the shutdown makes progress. The deadlines of the methods limit only the
@@ -57,10 +56,28 @@ public final class ServerStop {
      * nothing to a server that is already down.
      */
     public void run(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        awaitPromptExit();
         if (!context.processes().all().isEmpty()) {
             stop(deadline);
         }
         FinalArchiveMark.record(context);
+    }
+
+    /** Waits briefly for a postmaster that is already stopping. Its successor needs the CPU time that scans of all processes take. */
+    private void awaitPromptExit() throws InterruptedException {
+        try {
+            LockFile lock = LockFile.read(context.files().data()).orElse(null);
+            if (lock != null && lock.status().equals(Optional.of("stopping"))) {
+                Deadline.in(PROMPT_EXIT)
+                        .poll(
+                                POLL,
+                                () -> lock.pid()
+                                        .filter(context.processes()::isAlive)
+                                        .isEmpty());
+            }
+        } catch (IOException e) {
+            LOG.atDebug().setCause(e).log("could not read postmaster.pid; scanning for the server's processes instead");
+        }
     }
 
     private void stop(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
@@ -142,26 +159,10 @@ public final class ServerStop {
      * and is parsed only when it has changed.
      */
     private boolean isShutDown(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        byte[] control = SmallFiles.readAllBytes(context.files().control());
-        if (!Arrays.equals(control, lastControl)) {
-            lastControl = control;
-            shutDownData = Optional.empty();
-            if (ControlFile.mayBeShutDown(control)) {
-                shutDownData = Optional.of(
-                                context.programs().controlData(context.files().data(), deadline))
-                        .filter(ControlData::isCleanlyShutDown);
-            }
-        }
-        return shutDownData.isPresent() && StartPhase.isStopping(context.files());
-    }
-
-    /** Returns the control data, reusing what was read during the stop if the file is unchanged. */
-    private ControlData control(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        boolean isKnown = shutDownData.isPresent()
-                && Arrays.equals(SmallFiles.readAllBytes(context.files().control()), lastControl);
-        return isKnown
-                ? shutDownData.get()
-                : context.programs().controlData(context.files().data(), deadline);
+        lastControl = SmallFiles.readAllBytes(context.files().control());
+        return ControlFile.mayBeShutDown(lastControl)
+                && context.programs().currentControlData(deadline).isCleanlyShutDown()
+                && StartPhase.isStopping(context.files());
     }
 
     /**
@@ -170,7 +171,7 @@ public final class ServerStop {
      * after that position.
      */
     public WalPosition endOfWal(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        ControlData control = control(deadline);
+        ControlData control = context.programs().currentControlData(deadline);
         if (control.isShutDownAsPrimary()) {
             return control.checkpoint();
         }
