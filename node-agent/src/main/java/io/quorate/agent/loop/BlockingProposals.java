@@ -41,7 +41,13 @@ final class BlockingProposals {
     }
 
     ProposalOutcome propose(ClusterCommand command) {
+        return propose(command, () -> {});
+    }
+
+    /** Proposes the command, and runs a step that does not depend on its outcome while the voters store it. */
+    ProposalOutcome propose(ClusterCommand command, Runnable meanwhile) {
         CompletableFuture<ProposalOutcome> pending = proposals.propose(command, limit);
+        meanwhile.run();
         try {
             ProposalOutcome outcome = threads.outcome(pending, limit.plusSeconds(1));
             boolean isAppliedLocally = true;

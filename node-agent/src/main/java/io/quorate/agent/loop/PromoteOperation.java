@@ -85,7 +85,6 @@ final class PromoteOperation {
         if (reserved.isEmpty()) {
             return ActionResult.failed("could not reserve a timeline number in epoch " + epoch);
         }
-        reserveWal();
         ActionResult<Promoted> result = parts.server()
                 .promote(
                         reserved.get(), epoch, set, () -> wal.duringPromotion().isEmpty() && lease.isSafe(), PROMOTION);
@@ -134,7 +133,8 @@ final class PromoteOperation {
     private Optional<Timeline> reserve() {
         for (int i = 0; i < TRIES; i++) {
             Timeline wanted = nextTimeline();
-            ProposalOutcome outcome = proposals.propose(new ReserveTimeline(parts.self(), epoch, wanted));
+            ProposalOutcome outcome = proposals.propose(
+                    new ReserveTimeline(parts.self(), epoch, wanted), i == 0 ? this::reserveWal : () -> {});
             if (outcome.isApplied()) {
                 return Optional.of(wanted);
             }

@@ -110,7 +110,9 @@ public record NodeStatus(
      * messages.
      */
     public boolean differsOnlyInDetails(NodeStatus other) {
-        return hasSameCondition(other) && promise.equals(other.promise) && awaitedOperation().equals(other.awaitedOperation());
+        return hasSameCondition(other)
+                && promise.equals(other.promise)
+                && awaitedOperation().equals(other.awaitedOperation());
     }
 
     /** Works like {@link #differsOnlyInDetails}, but also ignores the promise and the operation. */

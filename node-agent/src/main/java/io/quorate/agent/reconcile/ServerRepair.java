@@ -51,6 +51,9 @@ public final class ServerRepair {
     private static final String LIBRARIES = "libraries";
     private static final Duration PROGRAM_CHECK_INTERVAL = Duration.ofMinutes(10);
 
+    /** The number of executions after which the JDBC driver lets the server keep the plan of a query. */
+    private static final int PREPARE_THRESHOLD = 5;
+
     private final ServerContext context;
     private final ClusterRoles roles;
     private final SessionWarnings warnings;
@@ -195,7 +198,10 @@ public final class ServerRepair {
     }
 
     private static void warmUp(ServerSession session) throws SQLException {
-        SessionObservation unused = SessionObservation.of(session);
+        for (int i = 0; i < PREPARE_THRESHOLD; i++) {
+            SessionObservation unused = SessionObservation.of(session);
+        }
+        session.rows("SELECT count(*) FROM pg_file_settings");
         HbaError.all(session);
         StandbySlots.warmUp(session);
     }

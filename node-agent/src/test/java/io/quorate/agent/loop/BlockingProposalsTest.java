@@ -5,11 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.consensus.command.ClusterCommand.FoundCluster;
 import io.quorate.consensus.log.InMemoryLogs;
 import io.quorate.consensus.log.ProposalOutcome;
+import io.quorate.consensus.log.Proposals;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -34,6 +38,19 @@ class BlockingProposalsTest {
     @AfterEach
     void close() {
         logs.close();
+    }
+
+    @Test
+    void an_independent_step_runs_between_the_submission_and_the_response() {
+        List<CompletableFuture<ProposalOutcome>> submitted = new ArrayList<>();
+        Proposals unanswered = (command, limit) -> {
+            submitted.add(new CompletableFuture<>());
+            return submitted.get(0);
+        };
+        ProposalOutcome response = new ProposalOutcome.NotLeader(Optional.empty());
+        assertThat(new BlockingProposals(unanswered, logs.log(SELF), LoopThreads.REAL)
+                        .propose(BOOTSTRAP, () -> submitted.get(0).complete(response)))
+                .isEqualTo(response);
     }
 
     @Test

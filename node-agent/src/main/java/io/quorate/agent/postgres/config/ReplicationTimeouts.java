@@ -49,6 +49,9 @@ public final class ReplicationTimeouts {
             "wal_retrieve_retry_interval",
             "wal_sender_timeout");
 
+    /** A WAL receiver that cannot write into a sparse segment crashes the server, so a volume with less space gets none. */
+    private static final long FREE_BYTES_FOR_SPARSE_WAL = 2L << 30;
+
     private final ServerContext context;
 
     public ReplicationTimeouts(ServerContext context) {
@@ -91,6 +94,20 @@ public final class ReplicationTimeouts {
         synchronized (context.live()) {
             if (read(context.files().config()).contains(SERVER_WIDE_LINE)) {
                 boolean unused = write(read(context.files().timeouts()).contains(RECOVERY_LINES), true);
+            }
+        }
+    }
+
+    /**
+     * Turns {@code wal_init_zero} off until the next {@link #setInRecovery}, which the repair calls within seconds. A
+     * new timeline has no recycled segment, so the standby would write and flush a whole one before it confirms any WAL.
+     */
+    public void skipZeroFilling() throws IOException {
+        synchronized (context.live()) {
+            Path file = context.files().timeouts();
+            if (read(file).equals(RECOVERY_LINES)
+                    && context.files().wal().toFile().getUsableSpace() >= FREE_BYTES_FOR_SPARSE_WAL) {
+                context.writer().writeForThisRun(file, RECOVERY_LINES + ConfigText.setting("wal_init_zero", "off"));
             }
         }
     }

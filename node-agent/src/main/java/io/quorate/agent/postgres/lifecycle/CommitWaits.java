@@ -87,7 +87,15 @@ public final class CommitWaits {
         Confirmation wanted = new Confirmation(
                 before.serverStart(), epoch, set, context.cluster().moves());
         if (!before.list().equals(wanted.list()) || !confirmed.equals(Optional.of(wanted))) {
-            applyAndConfirm(session, before, wanted, deadline);
+            applyAndConfirm(
+                    session,
+                    before,
+                    wanted,
+                    () -> {
+                        context.live().reload(session, deadline);
+                        return true;
+                    },
+                    deadline);
         }
         return Lsn.parse(session.text("SELECT pg_current_wal_insert_lsn()::text"));
     }
@@ -98,17 +106,24 @@ public final class CommitWaits {
      * the epoch uses only this list. The flag that makes commits wait has been set since the server started, because
      * every start uses a list that blocks commits. A checkpoint (here a restartpoint) is needed only after an attempt
      * with an empty list, or after a start from files that this agent did not prepare.
+     *
+     * @param reload reloads the configuration, and can thereby apply the caller's changes too
+     * @return true if the list is confirmed
      */
-    void prepare(ServerSession session, Epoch epoch, SyncSet set, Deadline deadline)
+    boolean prepare(ServerSession session, Epoch epoch, SyncSet set, Reload reload, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         SessionState before = SessionState.in(session);
         context.live().writeEpoch(epoch);
-        applyAndConfirm(
-                session,
-                before,
-                new Confirmation(
-                        before.serverStart(), epoch, set, context.cluster().moves()),
-                deadline);
+        Confirmation wanted = new Confirmation(
+                before.serverStart(), epoch, set, context.cluster().moves());
+        applyAndConfirm(session, before, wanted, reload, deadline);
+        return confirmed.isPresent();
+    }
+
+    /** Reloads the configuration, and waits until the session has read it. Returns false to leave the list unconfirmed. */
+    @FunctionalInterface
+    interface Reload {
+        boolean run() throws IOException, SQLException, OperationFailed, InterruptedException;
     }
 
     /** Restores the previous epoch and the blocking list after a promotion attempt that changed nothing. */
@@ -120,7 +135,8 @@ public final class CommitWaits {
         context.live().reload(session, deadline);
     }
 
-    private void applyAndConfirm(ServerSession session, SessionState before, Confirmation wanted, Deadline deadline)
+    private void applyAndConfirm(
+            ServerSession session, SessionState before, Confirmation wanted, Reload reload, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         String affected = confirmed
                 .filter(last -> last.list().equals(before.list()))
@@ -132,7 +148,9 @@ public final class CommitWaits {
         boolean isWaitingOn = context.live().isWaitingOn() && !before.list().isEmpty();
         context.live().writeStandbys(wanted.list(), isWaitingOn);
         context.live().writeStandbySlots(wanted.epoch());
-        context.live().reload(session, deadline);
+        if (!reload.run()) {
+            return;
+        }
         String moment = awaitNewConnection(wanted, deadline);
         terminateOlderSenders(session, moment, affected, deadline);
         if (!isWaitingOn && !wanted.list().isEmpty()) {

@@ -8,7 +8,6 @@ import io.quorate.agent.postgres.format.ControlData;
 import io.quorate.agent.postgres.format.ControlFile;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.util.Optional;
 
 /** Reads the control file of a server that cannot be queried. */

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 /** Lowers the standing fence for a single promotion, while the lease is safe. */
 final class FencePassage {
     private static final Logger LOG = LoggerFactory.getLogger(FencePassage.class);
-    private static final long POLL_MILLIS = 2;
+    private static final long POLL_MILLIS = 5;
 
     /**
      * The interval between reloads during a promotion. A promotion requested just as the WAL receiver exits sleeps

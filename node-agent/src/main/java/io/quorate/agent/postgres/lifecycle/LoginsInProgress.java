@@ -21,7 +21,7 @@ final class LoginsInProgress {
     /** An SQL condition that selects the rows of pg_stat_activity whose client has authenticated. */
     static final String IS_SESSION = "state IS DISTINCT FROM 'starting'";
 
-    private static final Duration POLL = Duration.ofMillis(10);
+    private static final Duration POLL = Duration.ofMillis(5);
 
     /** The time that a login is given to finish by itself. The agents' logins take milliseconds. */
     private static final Duration GRACE = Duration.ofMillis(300);

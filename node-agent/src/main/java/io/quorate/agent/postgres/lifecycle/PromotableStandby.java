@@ -32,21 +32,39 @@ final class PromotableStandby {
     static final Duration REPLAY_STALL_TIMEOUT = Duration.ofSeconds(10);
 
     private final ServerContext context;
+    private List<String> stuckSessions = List.of();
 
     PromotableStandby(ServerContext context) {
         this.context = context;
     }
 
+    /** Returns true if {@link #prepare} would only have to {@link #refuseClients}. */
+    boolean isReadyExceptForClients(Deadline deadline) throws SQLException, OperationFailed {
+        try (ServerSession session = context.sessions().openQuickly(deadline)) {
+            SessionObservation observation = requirePromotable(session);
+            return observation.receiver().isStopped() && observation.isLocalReplayFinished() && !lacksTcp(session);
+        }
+    }
+
+    private static boolean lacksTcp(ServerSession session) throws SQLException {
+        return session.text("SHOW listen_addresses").isEmpty();
+    }
+
+    /** Reloads the configuration and terminates the client sessions. Returns false if one is left; {@link #prepare} then restarts the server. */
+    boolean refuseClients(ServerSession session, Deadline deadline)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        stuckSessions = new ClientAdmission(context).refuse(session, deadline);
+        return stuckSessions.isEmpty();
+    }
+
     void prepare(BooleanSupplier isLeaseSafe, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        List<String> stuckSessions;
         Optional<Lsn> replayed;
         boolean lacksTcp;
         try (ServerSession session = context.sessions().openQuickly(deadline)) {
             replayed = requirePromotable(session).replayLsn();
-            lacksTcp = session.text("SHOW listen_addresses").isEmpty();
-            stuckSessions = new ClientAdmission(context).refuse(session, deadline);
-            if (stuckSessions.isEmpty()) {
+            lacksTcp = lacksTcp(session);
+            if (stuckSessions.isEmpty() && refuseClients(session, deadline)) {
                 awaitReplay(session, isLeaseSafe);
             }
         }

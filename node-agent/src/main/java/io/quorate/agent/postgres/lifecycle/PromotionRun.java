@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.Promoted;
 import io.quorate.agent.postgres.ServerError;
+import io.quorate.agent.postgres.config.RequiredMinimums;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -38,7 +39,7 @@ public final class PromotionRun {
      * The delay before the checkpoint that follows a promotion. During that time standbys attach and clients connect,
      * and both need the same disk.
      */
-    private static final Duration CHECKPOINT_DELAY = Duration.ofMillis(400);
+    private static final Duration CHECKPOINT_DELAY = Duration.ofMillis(600);
 
     private static final int MAX_LOG_BYTES = 64 << 10;
 
@@ -66,11 +67,22 @@ public final class PromotionRun {
         try (SlotTakeover slots = new SlotTakeover(context);
                 ServerWork work = ServerWork.of(context, "promotion")) {
             restartIfSegmentIncomplete(Deadline.in(limit));
-            new PromotableStandby(context).prepare(isLeaseSafe, Deadline.in(limit));
+            PromotableStandby standby = new PromotableStandby(context);
+            // Usually no WAL is left to replay, and a single reload rejects the clients and sets the synchronous
+            // standbys.
+            boolean isReady =
+                    !new RequiredMinimums(context).areRaised() && standby.isReadyExceptForClients(Deadline.in(limit));
             Deadline deadline = work.extend(Deadline.in(limit));
-            LoweredPromotion lowered = new LoweredPromotion(context, waits);
-            if (!lowered.isDue(deadline) || !lowered.run(timeline, epoch, set, isLeaseSafe, deadline)) {
-                promote(timeline, epoch, set, isLeaseSafe, deadline);
+            if (!isReady || !promote(timeline, epoch, set, isLeaseSafe, standby, deadline)) {
+                standby.prepare(isLeaseSafe, Deadline.in(limit));
+                deadline = work.extend(Deadline.in(limit));
+                LoweredPromotion lowered = new LoweredPromotion(context, waits);
+                boolean isPromoted =
+                        (lowered.isDue(deadline) && lowered.run(timeline, epoch, set, isLeaseSafe, deadline))
+                                || promote(timeline, epoch, set, isLeaseSafe, standby, deadline);
+                if (!isPromoted) {
+                    throw new OperationFailed("not promoted: could not terminate all read-only sessions");
+                }
             }
             slots.run(epoch, deadline);
         } catch (SQLException lost) {
@@ -92,20 +104,32 @@ public final class PromotionRun {
         return new Promoted(timeline, parent.timeline(), parent.lsn());
     }
 
-    private void promote(Timeline timeline, Epoch epoch, SyncSet set, BooleanSupplier isLeaseSafe, Deadline deadline)
+    /** Promotes a server that has replayed its WAL. Returns false, without a promotion, if a client session is left. */
+    private boolean promote(
+            Timeline timeline,
+            Epoch epoch,
+            SyncSet set,
+            BooleanSupplier isLeaseSafe,
+            PromotableStandby standby,
+            Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         passage.requireGuarded();
         try (ServerSession session = context.sessions().openQuickly(deadline)) {
             SessionObservation look = PromotableStandby.requirePromotable(session);
             boolean isPromoted = false;
             try {
-                waits.prepare(session, epoch, set, deadline);
+                if (!waits.prepare(session, epoch, set, () -> standby.refuseClients(session, deadline), deadline)) {
+                    return false;
+                }
+                // A client may have paused replay until a moment ago.
+                PromotableStandby.requirePromotable(session);
                 // A promotion waits for this worker, which may be waiting for a primary that no longer responds.
                 session.execute(
                         "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE backend_type = 'slotsync worker'");
                 List<Timeline> placeholders = context.history().reserve(timeline);
                 passage.run(new SqlTarget(session), timeline, placeholders, isLeaseSafe, deadline);
                 isPromoted = true;
+                return true;
             } finally {
                 if (!isPromoted) {
                     withdraw(session, look.epoch(), deadline);

@@ -4,6 +4,7 @@ import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ForeignSettings;
 import io.quorate.agent.postgres.config.ManagedFiles;
+import io.quorate.agent.postgres.config.ReplicationTimeouts;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.config.SyncList;
@@ -90,6 +91,9 @@ public final class UpstreamSwitch {
             boolean hasChanged = new ForeignSettings(context).resetForStandby();
             hasChanged |= context.live().writeUpstream(upstream);
             hasChanged |= context.live().writeStandbys(SyncList.blocked());
+            if (observation.receiver().isStopped() && areClientsWaiting()) {
+                new ReplicationTimeouts(context).skipZeroFilling();
+            }
             ClientAdmission admission = new ClientAdmission(context);
             try {
                 // Use the same reload, so that a client that sees the standby streaming can also connect.
@@ -135,6 +139,16 @@ public final class UpstreamSwitch {
         context.writer().write(done, epoch);
         seen.block(lost, Deadline.in(AFTER_RESTART));
         return hasSlots;
+    }
+
+    /** Returns true if the primary has changed, and the new one accepts no clients until standbys have confirmed its WAL. */
+    private boolean areClientsWaiting() {
+        return context.cluster()
+                .get()
+                .filter(state -> state.history().size() > 1
+                        && state.primary().isPresent()
+                        && state.established().isEmpty())
+                .isPresent();
     }
 
     private static boolean isInEffect(SessionObservation observation, Upstream upstream) {

@@ -90,9 +90,17 @@ public final class ServerSession implements AutoCloseable {
 
     /** Sets the timeouts for the following statements, for a session that was opened with a different deadline. */
     public void setTimeouts(Deadline deadline, boolean takesStatements) throws SQLException {
+        setNetworkTimeout(deadline);
+        setStatementTimeout(deadline, takesStatements);
+    }
+
+    private void setNetworkTimeout(Deadline deadline) throws SQLException {
         Duration remaining = Duration.ofSeconds(deadline.remainingSeconds());
         Duration limit = remaining.compareTo(MIN_NETWORK_TIMEOUT) < 0 ? MIN_NETWORK_TIMEOUT : remaining;
         connection.setNetworkTimeout(Runnable::run, (int) Math.min(Integer.MAX_VALUE, limit.toMillis()));
+    }
+
+    private void setStatementTimeout(Deadline deadline, boolean takesStatements) throws SQLException {
         if (takesStatements) {
             execute("SET statement_timeout = "
                     + Math.max(1, deadline.remaining().toMillis()));
@@ -101,10 +109,9 @@ public final class ServerSession implements AutoCloseable {
 
     /** Sets the timeouts like {@link #setTimeouts}, but fails quickly if the backend of this session is not responding. */
     public void requireResponsive(Deadline deadline, boolean takesStatements) throws SQLException {
-        setTimeouts(deadline.atMost(MIN_NETWORK_TIMEOUT), takesStatements);
-        if (deadline.remaining().compareTo(MIN_NETWORK_TIMEOUT) > 0) {
-            setTimeouts(deadline, takesStatements);
-        }
+        setNetworkTimeout(deadline.atMost(MIN_NETWORK_TIMEOUT));
+        setStatementTimeout(deadline, takesStatements);
+        setNetworkTimeout(deadline);
     }
 
     /** Returns true if the exception means that the server did not respond in time. */

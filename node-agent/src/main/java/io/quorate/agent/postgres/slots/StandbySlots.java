@@ -35,7 +35,7 @@ public final class StandbySlots {
             + " WHEN active AND wal_status = 'unreserved' AND NOT pg_is_in_recovery()"
             + " THEN floor((restart_lsn - '0/0') / segment.bytes) = floor((pg_current_wal_lsn() - '0/0') / segment.bytes)"
             + " ELSE false END FROM pg_replication_slots,"
-            + " (SELECT setting::bigint AS bytes FROM pg_settings WHERE name = 'wal_segment_size') AS segment"
+            + " (SELECT pg_size_bytes(current_setting('wal_segment_size')) AS bytes) AS segment"
             + " WHERE slot_type = 'physical'";
 
     private static final String IS_ENDANGERED = "slot_type = 'physical' AND NOT active AND wal_status = 'unreserved'";

@@ -50,7 +50,7 @@ public final class WalSegments {
 
     /** Returns the server's WAL segment size in bytes. */
     public static long segmentSize(ServerSession session) throws SQLException {
-        return Long.parseLong(session.text("SELECT setting FROM pg_settings WHERE name = 'wal_segment_size'"));
+        return Long.parseLong(session.text("SELECT pg_size_bytes(current_setting('wal_segment_size'))::text"));
     }
 
     /** Returns the size of the segment files, or empty if there is no complete one. A segment has a power of two of at least 1 MB. */

@@ -2,22 +2,33 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.os.InputLimit;
+import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.monitor.LastWalMessage;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.SyncSet;
+import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests that operations for which clients wait reuse sessions that are already open. */
+/** Tests that operations for which clients wait reuse open sessions and avoid other unnecessary work. */
 class KeptSessionsIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String LOGIN = "connection authorized";
@@ -93,6 +104,60 @@ class KeptSessionsIT {
         try (ServerSession session = a.server().context().sessions().open(Deadline.in(LIMIT))) {
             assertThat(session.text("SELECT 1")).isEqualTo("1");
         }
+    }
+
+    @Test
+    void one_reload_rejects_clients_and_sets_the_epoch_before_the_promotion() throws Exception {
+        try (Connection reader = b.connectAsApplication()) {
+            // A startup process that is seen between two sleeps counts as replaying, which needs two reloads.
+            Files.writeString(b.server().context().files().timeouts(), "wal_retrieve_retry_interval = '1min'\n");
+            b.done(b.server().stopReceiver(new Epoch(3), LIMIT));
+            int before = b.log().length();
+            b.done(b.server().promote(new Timeline(3), new Epoch(3), SyncSet.ASYNCHRONOUS, () -> true, LIMIT));
+            assertThat(reader.isValid(5)).isFalse();
+            assertThat(b.log().substring(before))
+                    .containsSubsequence(
+                            "\"quorate.epoch\" changed", "terminating connection", "received promote request");
+        }
+    }
+
+    @Test
+    void a_standby_skips_zero_filling_only_while_clients_wait_for_it() throws Exception {
+        assumeTrue(servers.root().toFile().getUsableSpace() > 3L << 30);
+        Promotion promotion = ClusterStates.healthy().primary().orElseThrow();
+        ClusterState established = ClusterStates.healthy()
+                .change()
+                .history(List.of(promotion, promotion))
+                .build();
+        assertThat(zeroFillingAfterFollowIn(established)).containsExactly("on");
+        assertThat(zeroFillingAfterFollowIn(
+                        established.change().sync(Optional.empty()).build()))
+                .containsExactly("off");
+
+        assertThat(b.upkeep().reconcile(false, LIMIT)).isEmpty();
+        servers.await(() -> b.query("SHOW wal_init_zero").contains("on"), b::endOfLog);
+    }
+
+    private List<String> zeroFillingAfterFollowIn(ClusterState state) {
+        b.done(b.server().stopReceiver(a.epoch(), LIMIT));
+        b.server().context().cluster().set(state);
+        b.done(b.server().follow(a.asUpstream(), LIMIT));
+        return b.query("SHOW wal_init_zero");
+    }
+
+    @Test
+    void the_last_wal_message_is_unknown_without_a_session_unless_no_receiver_runs() throws IOException {
+        ServerContext context = b.server().context();
+        context.sessions().closeSpareSessions();
+        Files.delete(context.files()
+                .socketDirectory()
+                .resolve(".s.PGSQL." + b.settings().port()));
+        assertThatThrownBy(() -> LastWalMessage.read(context, a.settings().node(), Deadline.in(LIMIT)))
+                .isInstanceOf(IOException.class);
+
+        assertThat(b.server().kill(LIMIT)).isTrue();
+        assertThat(LastWalMessage.read(context, a.settings().node(), Deadline.in(LIMIT)))
+                .isEmpty();
     }
 
     private long logins() {
