@@ -497,6 +497,7 @@ coast() {
         [!1-9]*) return ;;
     esac
     for nothing in 1 2 3 4; do
+        [ -z "$server_pid" ] || [ "/proc/$server_pid/cwd" -ef "$data" ] || return
         is_unchanged && [ $((value - now)) -gt 100 ] && echo "$$ $now" 1<>"$lease/guard.$seat.alive" || return
         next_round=$((now + 20))
         rest 0.2

@@ -397,7 +397,10 @@ public final class AgentLoop implements AutoCloseable {
             requests.update(server.get(), state.lastEpoch());
             NodeView view = view(state, server.get());
             ownStatus.publish(view);
-            pace.plan(view, renewals.untilDue(state.settings()), ports.isAnyFailing());
+            pace.plan(
+                    view,
+                    renewals.untilDue(state.settings()),
+                    ports.isAnyFailing() || parts.threads().haveStalledRecently());
             suspicionMonitor.expectSleep(pace.remaining().minus(LoopPace.TICK));
         }
         watch.setFastPolling(

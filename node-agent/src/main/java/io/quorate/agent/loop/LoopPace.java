@@ -55,15 +55,15 @@ final class LoopPace {
      * Plans the next iteration from the view at the end of this one.
      *
      * @param untilRenewal the time until the next renewal, if this node holds the lease
-     * @param isProbeFailing whether a port probe has failed, and may have to be repeated soon
+     * @param isTroubled whether a port probe is failing or the agent has stalled recently
      */
-    void plan(NodeView view, Duration untilRenewal, boolean isProbeFailing) {
+    void plan(NodeView view, Duration untilRenewal, boolean isTroubled) {
         reset();
         if (!view.state().lease().equals(lease)) {
             lease = view.state().lease();
             sinceRenewal.restart();
         }
-        unchanged.track(!isProbeFailing && server.equals(Optional.of(view.server())));
+        unchanged.track(!isTroubled && server.equals(Optional.of(view.server())));
         server = Optional.of(view.server());
         if (!isSteady(view)) {
             return;

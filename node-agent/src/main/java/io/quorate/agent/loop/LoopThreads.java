@@ -1,6 +1,7 @@
 package io.quorate.agent.loop;
 
 import io.quorate.agent.os.DaemonThreads;
+import io.quorate.agent.os.RunningTime;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -38,8 +39,16 @@ public interface LoopThreads {
      */
     boolean await(BooleanSupplier condition, Duration pollInterval, Duration limit);
 
+    /** Returns true if the threads have recently been stalled, which makes another stall likely. */
+    boolean haveStalledRecently();
+
     /** Uses daemon threads and the monotonic clock of the process. This class is thread-safe. */
     final class Real implements LoopThreads {
+        @Override
+        public boolean haveStalledRecently() {
+            return RunningTime.hasStalledRecently();
+        }
+
         @Override
         public ExecutorService single(String name) {
             return Executors.newSingleThreadExecutor(DaemonThreads.named(name));

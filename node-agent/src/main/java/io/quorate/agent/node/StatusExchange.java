@@ -134,8 +134,9 @@ public final class StatusExchange implements StatusSink, AutoCloseable {
                 .map(ProblemCode.LOAD_UNPROTECTED::remark)
                 .map(complete::withNote)
                 .orElse(complete));
+        boolean wasStale = freshStatus().isEmpty();
         publishedAt = System.nanoTime();
-        if (atOnce || hasChanged) {
+        if (atOnce || hasChanged || wasStale) {
             reporter.reportNow();
         }
     }

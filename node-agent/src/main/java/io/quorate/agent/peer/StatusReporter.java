@@ -3,6 +3,7 @@ package io.quorate.agent.peer;
 import io.quorate.agent.observation.Latency;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.ReportPace;
+import io.quorate.agent.os.RunningTime;
 import io.quorate.agent.os.Task;
 import io.quorate.agent.os.TaskRunner;
 import io.quorate.consensus.model.NodeId;
@@ -80,6 +81,7 @@ public final class StatusReporter implements AutoCloseable {
     private void report() {
         long now = System.nanoTime();
         if (!isReportRequested.getAndSet(false)
+                && !RunningTime.hasStalledRecently()
                 && ownStatus
                         .get()
                         .filter(status -> pace.canWait(status, channels.state(), board.all(), now + interval.toNanos()))

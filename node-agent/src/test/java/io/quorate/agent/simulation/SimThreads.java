@@ -43,6 +43,12 @@ public final class SimThreads implements LoopThreads {
         return worker;
     }
 
+    /** Keeps the idle pace after a stall, which is the harder case. */
+    @Override
+    public boolean haveStalledRecently() {
+        return false;
+    }
+
     /** Aborts all operations in progress. */
     void kill() {
         workers.forEach(Worker::shutdownNow);

@@ -35,7 +35,7 @@ public final class FlushedWalFile implements AutoCloseable {
     private final DurableFiles writer;
     private final TaskRunner task = TaskRunner.of(Task.FLUSHED_WAL, this::write);
     private volatile Optional<FlushedWal> latest = Optional.empty();
-    private volatile Deadline nextWrite = Deadline.in(Duration.ZERO);
+    private volatile long nextWriteNanos = System.nanoTime();
 
     FlushedWalFile(Path file, DurableFiles writer) {
         this.file = file;
@@ -58,7 +58,7 @@ public final class FlushedWalFile implements AutoCloseable {
     /** Replaces the value without waiting for the disk. */
     public void record(FlushedWal flushed) {
         latest = Optional.of(flushed);
-        task.runAfter(nextWrite.remaining());
+        task.runAfter(Duration.ofNanos(Math.max(0, nextWriteNanos - System.nanoTime())));
     }
 
     /** Durably moves the position back, before the agent itself discards the WAL from {@code end} on. */
@@ -72,7 +72,7 @@ public final class FlushedWalFile implements AutoCloseable {
     }
 
     private synchronized void write() throws IOException {
-        nextWrite = Deadline.in(Task.FLUSHED_WAL.shortPeriod);
+        nextWriteNanos = System.nanoTime() + Task.FLUSHED_WAL.shortPeriod.toNanos();
         Optional<FlushedWal> value = latest;
         if (value.isPresent()) {
             FlushedWal flushed = value.get();
