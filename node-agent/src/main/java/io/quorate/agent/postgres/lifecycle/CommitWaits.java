@@ -87,15 +87,7 @@ public final class CommitWaits {
         Confirmation wanted = new Confirmation(
                 before.serverStart(), epoch, set, context.cluster().moves());
         if (!before.list().equals(wanted.list()) || !confirmed.equals(Optional.of(wanted))) {
-            applyAndConfirm(
-                    session,
-                    before,
-                    wanted,
-                    () -> {
-                        context.live().reload(session, deadline);
-                        return true;
-                    },
-                    deadline);
+            applyAndConfirm(session, before, wanted, this::reload, deadline);
         }
         return Lsn.parse(session.text("SELECT pg_current_wal_insert_lsn()::text"));
     }
@@ -123,7 +115,15 @@ public final class CommitWaits {
     /** Reloads the configuration, and waits until the session has read it. Returns false to leave the list unconfirmed. */
     @FunctionalInterface
     interface Reload {
-        boolean run() throws IOException, SQLException, OperationFailed, InterruptedException;
+        boolean run(ServerSession session, Deadline deadline)
+                throws IOException, SQLException, OperationFailed, InterruptedException;
+    }
+
+    /** Implements a {@link Reload} without other changes. */
+    boolean reload(ServerSession session, Deadline deadline)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        context.live().reload(session, deadline);
+        return true;
     }
 
     /** Restores the previous epoch and the blocking list after a promotion attempt that changed nothing. */
@@ -148,7 +148,7 @@ public final class CommitWaits {
         boolean isWaitingOn = context.live().isWaitingOn() && !before.list().isEmpty();
         context.live().writeStandbys(wanted.list(), isWaitingOn);
         context.live().writeStandbySlots(wanted.epoch());
-        if (!reload.run()) {
+        if (!reload.run(session, deadline)) {
             return;
         }
         String moment = awaitNewConnection(wanted, deadline);

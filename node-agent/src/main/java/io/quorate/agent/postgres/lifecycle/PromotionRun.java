@@ -73,15 +73,12 @@ public final class PromotionRun {
             boolean isReady =
                     !new RequiredMinimums(context).areRaised() && standby.isReadyExceptForClients(Deadline.in(limit));
             Deadline deadline = work.extend(Deadline.in(limit));
-            if (!isReady || !promote(timeline, epoch, set, isLeaseSafe, standby, deadline)) {
+            if (!isReady || !promote(timeline, epoch, set, isLeaseSafe, standby::refuseClients, deadline)) {
                 standby.prepare(isLeaseSafe, Deadline.in(limit));
                 deadline = work.extend(Deadline.in(limit));
                 LoweredPromotion lowered = new LoweredPromotion(context, waits);
-                boolean isPromoted =
-                        (lowered.isDue(deadline) && lowered.run(timeline, epoch, set, isLeaseSafe, deadline))
-                                || promote(timeline, epoch, set, isLeaseSafe, standby, deadline);
-                if (!isPromoted) {
-                    throw new OperationFailed("not promoted: could not terminate all read-only sessions");
+                if (!lowered.isDue(deadline) || !lowered.run(timeline, epoch, set, isLeaseSafe, deadline)) {
+                    promote(timeline, epoch, set, isLeaseSafe, waits::reload, deadline);
                 }
             }
             slots.run(epoch, deadline);
@@ -104,13 +101,13 @@ public final class PromotionRun {
         return new Promoted(timeline, parent.timeline(), parent.lsn());
     }
 
-    /** Promotes a server that has replayed its WAL. Returns false, without a promotion, if a client session is left. */
+    /** Promotes a server that has replayed its WAL. Returns false, without a promotion, only if the reload does. */
     private boolean promote(
             Timeline timeline,
             Epoch epoch,
             SyncSet set,
             BooleanSupplier isLeaseSafe,
-            PromotableStandby standby,
+            CommitWaits.Reload reload,
             Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         passage.requireGuarded();
@@ -118,7 +115,7 @@ public final class PromotionRun {
             SessionObservation look = PromotableStandby.requirePromotable(session);
             boolean isPromoted = false;
             try {
-                if (!waits.prepare(session, epoch, set, () -> standby.refuseClients(session, deadline), deadline)) {
+                if (!waits.prepare(session, epoch, set, reload, deadline)) {
                     return false;
                 }
                 // A client may have paused replay until a moment ago.
