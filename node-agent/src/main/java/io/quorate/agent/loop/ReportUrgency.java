@@ -38,6 +38,13 @@ final class ReportUrgency {
     }
 
     private static boolean isIntermediateStep(NodeStatus before, NodeStatus now) {
+        // Commands wait while a serving primary reports a change of its synchronous standbys.
+        if (now.admitsClients().orElse(true)
+                && now.operation()
+                        .map(Operation::code)
+                        .equals(Optional.of(OperationCode.CHANGE_SYNCHRONOUS_STANDBYS))) {
+            return false;
+        }
         Optional<OperationCode> previous = before.awaitedOperation().map(Operation::code);
         return now.awaitedOperation()
                 .map(Operation::code)

@@ -14,6 +14,14 @@ class ReportUrgencyTest {
     private ClusterState state = ClusterStates.switchingOver(Switchover.Kind.SWITCHOVER);
 
     @Test
+    void a_change_of_the_synchronous_standbys_is_urgent_once_clients_are_accepted() {
+        StatusBuilder changing = running(OperationCode.CHANGE_SYNCHRONOUS_STANDBYS);
+        assertThat(isUrgent(target(), changing)).isTrue();
+        assertThat(isUrgent(target().refusesClients(), changing.refusesClients()))
+                .isFalse();
+    }
+
+    @Test
     void only_the_end_of_a_brief_operation_is_urgent() {
         assertThat(isUrgent(target(), running(OperationCode.FOLLOW))).isFalse();
         assertThat(isUrgent(running(OperationCode.FOLLOW), target())).isTrue();
@@ -24,9 +32,7 @@ class ReportUrgencyTest {
 
     @Test
     void the_admission_of_clients_is_urgent_even_if_another_operation_follows() {
-        assertThat(isUrgent(
-                        running(OperationCode.ACCEPT_CONNECTIONS).refusesClients(),
-                        running(OperationCode.CHANGE_SYNCHRONOUS_STANDBYS)))
+        assertThat(isUrgent(running(OperationCode.ACCEPT_CONNECTIONS).refusesClients(), running(OperationCode.FOLLOW)))
                 .isTrue();
     }
 
