@@ -290,7 +290,7 @@
                 <data>
                   <type>archive</type>
                   <src>${project.build.directory}/quorate-${quorate.version}.tar.gz</src>
-                  <includes>*/bin/quorate-agent,*/lib/**,*/libexec/guard.sh,*/libexec/record-agent,*/libexec/stop-unit,*/conf/**,*/share/monitoring/**,*/share/keepalived/**</includes>
+                  <includes>*/bin/quorate-agent,*/lib/**,*/libexec/guard.sh,*/libexec/archive-agent,*/libexec/record-agent,*/libexec/stop-unit,*/conf/**,*/share/monitoring/**,*/share/keepalived/**</includes>
                   <excludes>*/lib/client/**</excludes>
                   <mapper>
                     <type>perm</type>

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -50,6 +52,21 @@ class ClassRecordTest {
 
         cluster.run("down");
         assertThat(cluster.up(1).output()).doesNotContain(CREATING_ARCHIVE);
+    }
+
+    @Test
+    void class_lists_are_merged_in_order_without_duplicates_or_lambdas_of_picocli(@TempDir Path work)
+            throws IOException {
+        Path first = Files.writeString(work.resolve("n1"), "b/B id: 0\n@lambda-proxy b/B run\na/A id: 1\n");
+        Path second = Files.writeString(work.resolve("n2"), "a/A id: 0\n@lambda-proxy a/A get ()Lpicocli/I;\nc/C\n");
+        Path script = Path.of(System.getProperty("basedir", "")).resolve("src/main/libexec/archive-agent");
+        Path archive = work.resolve("archive");
+        List<String> command = Stream.of("bash", script, cluster.directory.resolve("dist"), archive, first, second)
+                .map(Object::toString)
+                .toList();
+
+        assertThat(CommandRun.of(Map.of(), command)).isEqualTo(new CommandRun(0, ""));
+        assertThat(archive).hasContent("b/B\n@lambda-proxy b/B run\na/A\nc/C");
     }
 
     @Test
