@@ -69,6 +69,10 @@ class LauncherTest {
                         "-XX:+IgnoreUnrecognizedVMOptions",
                         "-XX:+UnlockExperimentalVMOptions",
                         "-XX:TrimNativeHeapInterval=10000",
+                        "-XX:+UnlockDiagnosticVMOptions",
+                        "-XX:AsyncDeflationInterval=10000",
+                        "-XX:GuaranteedSafepointInterval=10000",
+                        "-XX:ServiceThreadCleanupInterval=10000",
                         "-Dquorate.home=" + home,
                         "-XX:OnOutOfMemoryError=kill -KILL %p",
                         VFORK,
@@ -98,6 +102,18 @@ class LauncherTest {
 
         assertThat(run.output()).contains("OutOfMemoryError: Java heap space");
         assertThat(run.exitCode()).isEqualTo(137);
+    }
+
+    @Test
+    void the_agent_uses_one_malloc_arena_unless_the_operator_sets_a_number() throws IOException {
+        String javaHome = java("17.0.15");
+        Files.writeString(Path.of(javaHome, "bin/java"), "#!/bin/sh\necho \"[$MALLOC_ARENA_MAX] $1\"\n");
+        environment.put("JAVA_HOME", javaHome);
+        assertThat(start("quorate-agent", "run").output())
+                .isEqualTo("[1] -Dquorate.launcher.variable=MALLOC_ARENA_MAX\n");
+        assertThat(start("quorate-agent", "restore").output()).isEqualTo("[] -Xmx128m\n");
+        environment.put("MALLOC_ARENA_MAX", "4");
+        assertThat(start("quorate-agent", "run").output()).isEqualTo("[4] -Xmx128m\n");
     }
 
     @Test

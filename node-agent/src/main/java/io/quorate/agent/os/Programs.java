@@ -135,6 +135,8 @@ public final class Programs {
         builder.directory(new File("/"));
         builder.redirectInput(new File("/dev/null"));
         builder.environment().keySet().removeIf(name -> name.startsWith("PG") || name.equals("NOTIFY_SOCKET"));
+        // The launcher sets MALLOC_ARENA_MAX for the JVM only, and names it in this property.
+        builder.environment().remove(System.getProperty("quorate.launcher.variable", ""));
         builder.environment().put("LC_ALL", "C");
         builder.environment().putAll(environment);
         builder.environment().putAll(oomEnvironment);

@@ -79,6 +79,18 @@ class ProgramsTest {
     }
 
     @Test
+    void the_variable_that_the_launcher_sets_for_the_agent_is_not_inherited() throws Exception {
+        List<String> command = List.of("/usr/bin/printenv", "PATH");
+        assertThat(programs.run(command, Map.of(), LIMIT).output()).isNotEmpty();
+        System.setProperty("quorate.launcher.variable", "PATH");
+        try {
+            assertThat(programs.run(command, Map.of(), LIMIT).output()).isEmpty();
+        } finally {
+            System.clearProperty("quorate.launcher.variable");
+        }
+    }
+
+    @Test
     void the_oom_adjustment_variable_is_inherited() throws Exception {
         Programs ofService =
                 new Programs(Map.of("PG_OOM_ADJUST_FILE", "/proc/self/oom_score_adj", "PGHOST", "elsewhere"));
