@@ -2,9 +2,6 @@
 # them into memory ("class data sharing", java(1)): the program then starts with half the work. It fits one build of the JVM and the jars
 # that it was made with; the JVM looks, and goes on without it otherwise.
 
-# Otherwise the JVM writes classes of its own for calls by reflection, which no record holds: after a few calls up to Java 17, later at once.
-plain_reflection='-Dsun.reflect.inflationThreshold=1000 -Djdk.reflect.useNativeAccessorOnly=true'
-
 # May FILE be used, the record of the jars in DIRECTORY? Whoever writes a record decides what runs in the name of those who use it. So it has to
 # belong to root or the caller, like the directory that it is in and all above, and nobody else can put another one there. Above that directory
 # a group may write: in many homes everybody has a group of his own. The JVM knows a jar by its size and time, and the next build may have the

@@ -290,8 +290,6 @@ class LauncherTest {
                         "-XX:CompileCommand=CompileThresholdScaling,java.lang.Math::*ultiplyHigh,0.03",
                         "-XX:+UseSerialGC",
                         "-XX:-UsePerfData",
-                        "-Dsun.reflect.inflationThreshold=1000",
-                        "-Djdk.reflect.useNativeAccessorOnly=true",
                         VFORK,
                         "-cp",
                         home + "/lib/client/*",

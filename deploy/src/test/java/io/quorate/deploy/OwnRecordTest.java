@@ -112,20 +112,6 @@ class OwnRecordTest {
     }
 
     @Test
-    void selects_a_garbage_collector_that_supports_archived_heap_objects() throws IOException {
-        assertThat(status()).contains("-XX:+UseSerialGC");
-        assertThat(status()).contains("-XX:+UseG1GC").doesNotContain("-XX:+UseSerialGC");
-
-        environment.put("JAVA_TOOL_OPTIONS", "-XX:+UseSerialGC");
-        assertThat(status()).contains("SharedArchiveFile", "-XX:+UseSerialGC").doesNotContain("-XX:+UseG1GC");
-
-        environment.remove("JAVA_TOOL_OPTIONS");
-        Files.writeString(folder.resolve("java/release"), "JAVA_VERSION=\"21.0.7\"\n");
-        status();
-        assertThat(status()).contains("SharedArchiveFile", "-XX:+UseSerialGC").doesNotContain("-XX:+UseG1GC");
-    }
-
-    @Test
     void only_one_of_several_concurrent_first_uses_creates_the_archive() throws IOException {
         String several = "for i in 1 2 3 4 5; do sh \"$1\" status & done; wait";
         String launcher = home.resolve("bin/clusterctl").toString();

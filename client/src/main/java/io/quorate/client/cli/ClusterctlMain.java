@@ -5,12 +5,10 @@ import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Shell;
 import io.quorate.client.invocation.Terminal;
 import io.quorate.client.invocation.UsageException;
-import io.quorate.client.startup.HeadStart;
 import java.io.BufferedReader;
 import java.io.PrintWriter;
 import java.io.Reader;
 import java.security.Security;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -31,23 +29,13 @@ public final class ClusterctlMain {
     }
 
     /** Applies process-wide network and TLS settings. This must be called before the first connection. */
-    static void prepare(Map<String, String> environment, String... args) {
+    private static void prepare(Map<String, String> environment, String... args) {
         // Otherwise 'follow' and 'wait' would not find a node for 10 s after its host name resolves again.
         Security.setProperty("networkaddress.cache.negative.ttl", "1");
-        boolean isTls = AccessFileLocator.mayBeNeeded(environment, args);
-        boolean needsChannels = CommandSet.firstIn(args).isPresent()
-                && !List.of(args).contains("--help")
-                && !AccessFileLocator.expectsSocket(environment, args);
-        if (needsChannels) {
-            HeadStart.forCalls(isTls);
-        }
-        if (isTls) {
+        if (AccessFileLocator.mayBeNeeded(environment, args)) {
             LeanTls.install();
         } else {
             PlaintextOnly.install();
-        }
-        if (needsChannels && isTls) {
-            HeadStart.forKeys();
         }
     }
 

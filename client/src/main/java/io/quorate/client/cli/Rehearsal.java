@@ -3,8 +3,6 @@ package io.quorate.client.cli;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Shell;
 import io.quorate.client.startup.RehearsalAgent;
-import io.quorate.client.startup.RehearsalSocket;
-import io.quorate.client.startup.RehearsalTls;
 import io.quorate.proto.v1.ClusterSettings;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.Durability;
@@ -24,7 +22,6 @@ import io.quorate.proto.v1.SyncMember;
 import io.quorate.proto.v1.SyncReplication;
 import io.quorate.proto.v1.WalPosition;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.security.Provider;
 import java.util.List;
 import java.util.Map;
@@ -51,25 +48,15 @@ public final class Rehearsal {
 
     private Rehearsal() {}
 
-    /**
-     * Runs the commands, and exits with the code of the first one that failed, or with 0.
-     *
-     * @param args one argument: an empty directory for keys, which the caller must remove
-     */
+    /** Runs the commands, and exits with the code of the first one that failed, or with 0. */
     public static void main(String[] args) throws IOException {
-        Shell shell = Shell.ofProcess();
-        ClusterctlMain.prepare(
-                Map.of(
-                        "CLUSTERCTL_ACCESS",
-                        RehearsalTls.accessFile(Path.of(args[0])).toString(),
-                        "CLUSTERCTL_LOCAL_SOCKET",
-                        "on"),
-                "status");
+        LeanTls.install();
         loadProviders();
-        int status = runWithTls(shell, Path.of(args[0]));
-        // TLS is unavailable in this process from here on.
+        // The transport initializes TLS even for plaintext connections, which loads most of the classes for TLS.
+        int status = run(Shell.ofProcess());
+        // This call only adds the stub's classes to the archive.
         PlaintextOnly.install();
-        System.exit(status == ExitCode.OK.number() ? run(shell) : status);
+        System.exit(status);
     }
 
     /**
@@ -80,26 +67,10 @@ public final class Rehearsal {
         ServiceLoader.load(Provider.class).forEach(provider -> {});
     }
 
-    static int runWithTls(Shell shell, Path directory) throws IOException {
-        try (RehearsalAgent agent = new RehearsalAgent(cluster());
-                RehearsalTls tls = new RehearsalTls(agent.endpoint(), directory);
-                RehearsalSocket socket = new RehearsalSocket()) {
-            try {
-                socket.listen(directory, agent.endpoint());
-            } catch (IOException e) {
-                // Some file systems do not support sockets. The archive is useful without their few classes.
-                shell.err().println("could not create a socket in " + directory + ": " + e.getMessage());
-            }
-            String access = RehearsalTls.accessFile(directory).toString();
-            int status = run(shell, tls.endpoint().toString(), access, "off");
-            return status == ExitCode.OK.number() ? run(shell, "", access, "on") : status;
-        }
-    }
-
     static int run(Shell shell) throws IOException {
         askFollower(shell);
         try (RehearsalAgent agent = new RehearsalAgent(cluster())) {
-            return run(shell, agent.endpoint().toString(), "none", "off");
+            return run(shell, agent.endpoint().toString());
         }
     }
 
@@ -118,9 +89,8 @@ public final class Rehearsal {
         }
     }
 
-    private static int run(Shell shell, String endpoints, String access, String socketMode) {
-        Map<String, String> environment = Map.of(
-                "CLUSTERCTL_ENDPOINTS", endpoints, "CLUSTERCTL_ACCESS", access, "CLUSTERCTL_LOCAL_SOCKET", socketMode);
+    private static int run(Shell shell, String endpoints) {
+        Map<String, String> environment = Map.of("CLUSTERCTL_ENDPOINTS", endpoints, "CLUSTERCTL_ACCESS", "none");
         for (String command : COMMANDS) {
             String typed = command + " --timeout=60";
             int status = ClusterctlMain.run(environment, shell.out(), shell.err(), typed.split(" ", -1));

@@ -2,7 +2,6 @@ package io.quorate.client.invocation;
 
 import io.quorate.client.Access;
 import io.quorate.client.AccessFile;
-import io.quorate.client.LocalSocket;
 import io.quorate.common.LocalApi;
 import io.quorate.common.host.InstalledFiles;
 import io.quorate.common.host.Instance;
@@ -156,18 +155,6 @@ public final class AccessFileLocator {
                         .isBlank()
                 && environment.getOrDefault(GlobalOptions.ACCESS_VARIABLE, "").isEmpty();
         return mode.isEmpty() ? isDefault : mode.equals("on");
-    }
-
-    /** Predicts whether this run uses the local socket, before the arguments are parsed. A wrong result only costs time. */
-    public static boolean expectsSocket(Map<String, String> environment, String... arguments) {
-        for (String argument : arguments) {
-            if (argument.startsWith("--access") || argument.startsWith("--endpoints")) {
-                return false;
-            }
-        }
-        return allowsSocket(environment)
-                && (selectsInstance(environment, arguments)
-                        || find(null, environment).flatMap(LocalSocket::beside).isPresent());
     }
 
     /**

@@ -1,4 +1,4 @@
-/** Shortens the start of clusterctl by loading classes ahead of their use. */
+/** Provides the fake agent for the training run that creates the class data archive of clusterctl. */
 @NullMarked
 package io.quorate.client.startup;
 

@@ -9,14 +9,12 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringReader;
 import java.io.StringWriter;
-import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 class RehearsalTest {
     @Test
-    void prints_every_status_format_without_a_cluster_with_and_without_tls(@TempDir Path directory) throws IOException {
+    void prints_every_status_format_without_a_cluster() throws IOException {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         Shell shell = new Shell(
@@ -27,8 +25,6 @@ class RehearsalTest {
                 Map.of());
 
         assertThat(Rehearsal.run(shell)).as(err.toString()).isZero();
-        assertThat(Rehearsal.runWithTls(shell, directory)).as(err.toString()).isZero();
-        assertThat(directory.resolve("operator.socket")).as(err.toString()).exists();
         assertThat(out.toString())
                 .contains(
                         "n2    standby  streaming", "\"state\": \"streaming\"", "state: \"streaming\"", "clusterctl ");
