@@ -36,7 +36,6 @@ import io.quorate.agent.loop.LoopThreads;
 import io.quorate.agent.loop.NodeParts;
 import io.quorate.agent.node.ClientPorts;
 import io.quorate.agent.node.ClientRouting;
-import io.quorate.agent.node.FailoverWarmUp;
 import io.quorate.agent.node.LocalServer;
 import io.quorate.agent.node.NodeSnapshots;
 import io.quorate.agent.node.ObsoleteGroupFence;
@@ -276,7 +275,6 @@ public final class Agent implements AutoCloseable {
         openClientListeners(clients, snapshots, views);
         opened(space).start(loop, () -> isServerStarting(log, exchange));
         startMonitors(monitor, switchovers);
-        opened(FailoverWarmUp.start(views::now));
         registry = Optional.of(opened(operations));
         begin(loop, exchange);
     }

@@ -53,8 +53,7 @@ public enum Task {
     OFFLINE_RESTORE("offline-restore", 2, 0, WARN, "complete an interrupted restore", START),
     ADOPTION("adoption", 0.2, 0.2, WARN, "record the adopted server's settings", START),
     CA_ROTATION("ca-rotation", 1, 0, ERROR, "rotate the certificate authority"),
-    CERTIFICATES("access", 1, 0, ERROR, "store the revoked client certificates"),
-    WARM_UP("warm-up", 3, 3, WARN, "warm up the failover code");
+    CERTIFICATES("access", 1, 0, ERROR, "store the revoked client certificates");
 
     /** These tasks are expensive, and no change of the primary needs them at once. See {@link Scheduler#setOutage}. */
     static final Set<Task> YIELDING = Set.of(HEALTH, REPAIR, PARAMETERS, BACKUPS, AGENT_CONFIG);
