@@ -42,6 +42,7 @@ public enum InputLimit {
 
     /** Returns the error message for an input that is above this limit. */
     public String exceededBy(Object input) {
-        return input + " exceeds the limit of " + value() + " " + unit + ": reduce it, or give the agent a larger heap";
+        return input + " exceeds the limit of " + value() + " " + unit
+                + ": reduce it, or double -Xmx in QUORATE_AGENT_JAVA_OPTS (default: -Xmx128m)";
     }
 }

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.slots;
 
+import io.quorate.agent.os.InputLimit;
 import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.EpochSetting;
@@ -160,6 +161,7 @@ public final class SlotCopies {
                 restartLsn(state.get()).toString())) {
             return false;
         }
+        InputLimit.FILE_BYTES.require(copy.length(), "the copy of slot " + slot);
         context.writer().makeDirectory(context.files().stagedSlots());
         context.writer().write(staged(slot), copy.toString());
         return true;

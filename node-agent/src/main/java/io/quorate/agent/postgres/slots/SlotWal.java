@@ -46,7 +46,8 @@ final class SlotWal {
                 .rows(
                         "SELECT f FROM pg_replication_slots s, pg_ls_dir('pg_wal', true, false) f WHERE s.slot_name = ?"
                                 + " AND f ~ '^" + WalSegments.NAME + "$' AND substr(f, 9) < ?"
-                                + " AND substr(f, 9) >= substr(pg_walfile_name(s.restart_lsn), 9) ORDER BY 1 DESC",
+                                + " AND substr(f, 9) >= substr(pg_walfile_name(s.restart_lsn), 9) ORDER BY 1 DESC LIMIT "
+                                + (MAX_SEGMENTS + 1),
                         slot,
                         first)
                 .stream()
@@ -56,9 +57,9 @@ final class SlotWal {
             LOG.atWarn()
                     .addKeyValue("node", context.settings().node())
                     .log(
-                            "the consumer of slot {} is {} WAL segments behind, which is too many to copy",
+                            "the consumer of slot {} is more than {} WAL segments behind, which is too many to copy",
                             slot,
-                            missing.size());
+                            MAX_SEGMENTS);
             return;
         }
         Instant begin = Instant.now();

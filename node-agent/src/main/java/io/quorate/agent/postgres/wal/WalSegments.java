@@ -156,9 +156,21 @@ public final class WalSegments {
         return WITH_TIMELINE.matcher(name).lookingAt() && timeline.isAfter(timeline(name));
     }
 
-    /** Returns the unarchived files that the agent has withheld. */
+    /**
+     * Returns the files that the agent still withholds. Removes the marks of those that a checkpoint has queued meanwhile,
+     * so that later checks do not examine them again.
+     */
     public WalNames withheld() throws IOException {
-        return scan().recent().withheld().filter(this::isUnarchived);
+        WalNames withheld = new WalNames();
+        for (String name : scan().recent().withheld()) {
+            if (isReady(name) || isArchived(name)) {
+                Files.deleteIfExists(status(name, HELD));
+                invalidateListing();
+            } else if (isUnarchived(name)) {
+                withheld.add(name);
+            }
+        }
+        return withheld;
     }
 
     /**

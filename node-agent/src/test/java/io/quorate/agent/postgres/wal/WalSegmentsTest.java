@@ -115,6 +115,9 @@ class WalSegmentsTest {
         assertThat(segments.firstUnarchived(name -> true)).contains(names.get(1));
         new WalSegments(directory).withhold(DurableFiles.ofAgent(), names.get(0));
         assertThat(segments.withheld()).containsExactly(names.get(0));
+        Files.createFile(status.resolve(names.get(0) + ".ready"));
+        assertThat(segments.withheld()).isEmpty();
+        assertThat(status.resolve(names.get(0) + ".held")).doesNotExist();
 
         String later = "000000020000000900000000";
         Files.createLink(status.resolve(later + ".ready"), Files.createFile(directory.resolve(later)));
