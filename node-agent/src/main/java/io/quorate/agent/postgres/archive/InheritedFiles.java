@@ -40,6 +40,9 @@ final class InheritedFiles {
     private static final String CONSEQUENCE = "Recovery from an earlier base backup may end there. ";
     private static final Duration RETRY = Duration.ofSeconds(5);
 
+    /** The number of files that one poll queues. Each refusal takes all queued files back. */
+    private static final int MAX_OFFERED = 200;
+
     private final ServerContext context;
     private final WalSegments wal;
     private final TimelineHistory own;
@@ -131,7 +134,7 @@ final class InheritedFiles {
             noteRefusal(session, name, archiver.archived());
         }
         if (result != Result.UNKNOWN || withheldAt.isPresent()) {
-            for (String other : wal.unarchived().filter(this::isInherited)) {
+            for (String other : wal.queued().filter(this::isInherited)) {
                 wal.withhold(context.writer(), other);
             }
         }
@@ -167,22 +170,25 @@ final class InheritedFiles {
      */
     private boolean offer(ArchiverState archiver, ArchiveProbe probe) throws IOException, InterruptedException {
         boolean hasUntried = pending().anyMatch(name -> !refusedAt.containsKey(name));
-        boolean hasOffered = false;
-        for (String name : wal.withheld().filter(this::isInherited)) {
+        int offered = 0;
+        for (String name : wal.withheld()) {
+            if (offered == MAX_OFFERED) {
+                break;
+            }
             boolean isDue = Optional.ofNullable(retries.get(name))
                     .map(Deadline::hasPassed)
                     .orElse(true);
-            if (wal.isReady(name) || !isDue) {
+            if (!isInherited(name) || !isDue || !wal.confirmWithheld(name)) {
                 continue;
             }
             if (refusedAgain.remove(name)) {
                 resolve(name, archiver.command());
             } else if (!(hasUntried && refusedAt.containsKey(name)) && mayBeMissing(name, probe)) {
                 wal.enqueue(context.writer(), name);
-                hasOffered = true;
+                offered++;
             }
         }
-        return hasOffered;
+        return offered > 0;
     }
 
     private boolean mayBeMissing(String name, ArchiveProbe probe) throws IOException, InterruptedException {

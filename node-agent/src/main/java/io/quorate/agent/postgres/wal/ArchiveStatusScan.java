@@ -33,7 +33,7 @@ final class ArchiveStatusScan {
      *
      * @param marked the files that were queued or withheld
      */
-    record Listing(WalNames marked, WalNames withheld, Deadline expiry) {}
+    record Listing(WalNames marked, WalNames queued, WalNames withheld, Deadline expiry) {}
 
     private ArchiveStatusScan(Path directory) {
         this.directory = directory;
@@ -55,6 +55,7 @@ final class ArchiveStatusScan {
 
     synchronized Listing now() throws IOException {
         WalNames marked = new WalNames();
+        WalNames queued = new WalNames();
         WalNames withheld = new WalNames();
         if (!Files.notExists(directory)) {
             try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
@@ -64,9 +65,7 @@ final class ArchiveStatusScan {
                     if (isWithheld || status.endsWith(WalSegments.READY)) {
                         String name = status.substring(0, status.lastIndexOf('.'));
                         marked.addListed(name, directory);
-                        if (isWithheld) {
-                            withheld.add(name);
-                        }
+                        (isWithheld ? withheld : queued).add(name);
                     }
                 }
             } catch (DirectoryIteratorException e) {
@@ -75,6 +74,7 @@ final class ArchiveStatusScan {
         }
         Listing listing = new Listing(
                 marked,
+                queued,
                 withheld,
                 Deadline.in(REUSE_PER_FILE.multipliedBy(marked.size())).atMost(MAX_REUSE));
         last = marked.size() < MIN_REUSED_FILES ? Optional.empty() : Optional.of(listing);

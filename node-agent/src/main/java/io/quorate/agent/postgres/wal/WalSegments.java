@@ -156,21 +156,24 @@ public final class WalSegments {
         return WITH_TIMELINE.matcher(name).lookingAt() && timeline.isAfter(timeline(name));
     }
 
-    /**
-     * Returns the files that the agent still withholds. Removes the marks of those that a checkpoint has queued meanwhile,
-     * so that later checks do not examine them again.
-     */
-    public WalNames withheld() throws IOException {
-        WalNames withheld = new WalNames();
-        for (String name : scan().recent().withheld()) {
-            if (isReady(name) || isArchived(name)) {
-                Files.deleteIfExists(status(name, HELD));
-                invalidateListing();
-            } else if (isUnarchived(name)) {
-                withheld.add(name);
-            }
+    /** Returns the existing files in the archiver's queue. */
+    public WalNames queued() throws IOException {
+        return scan().now().queued().filter(this::isUnarchived);
+    }
+
+    /** Returns the files that the agent has withheld, without examining them; see {@link #confirmWithheld}. */
+    public Iterable<String> withheld() throws IOException {
+        return scan().recent().withheld();
+    }
+
+    /** Returns whether the file is still withheld. Removes its mark if a checkpoint has queued it, so that it is not examined again. */
+    public boolean confirmWithheld(String name) throws IOException {
+        if (isReady(name) || isArchived(name)) {
+            Files.deleteIfExists(status(name, HELD));
+            invalidateListing();
+            return false;
         }
-        return withheld;
+        return isUnarchived(name);
     }
 
     /**

@@ -116,7 +116,7 @@ class WalSegmentsTest {
         new WalSegments(directory).withhold(DurableFiles.ofAgent(), names.get(0));
         assertThat(segments.withheld()).containsExactly(names.get(0));
         Files.createFile(status.resolve(names.get(0) + ".ready"));
-        assertThat(segments.withheld()).isEmpty();
+        assertThat(segments.confirmWithheld(names.get(0))).isFalse();
         assertThat(status.resolve(names.get(0) + ".held")).doesNotExist();
 
         String later = "000000020000000900000000";
