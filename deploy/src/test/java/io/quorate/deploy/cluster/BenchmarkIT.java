@@ -149,7 +149,9 @@ class BenchmarkIT {
         for (Map.Entry<IdleCost, Duration> node : before.entrySet()) {
             Duration used = node.getKey().processorTime().minus(node.getValue());
             report.add(
-                    size + "idle agent with its guards", "% of a processor", 100.0 * used.toNanos() / time.toNanos());
+                    size + "idle agent with its guards and server",
+                    "% of a processor",
+                    100.0 * used.toNanos() / time.toNanos());
             report.add(size + "idle agent, resident", "MiB", node.getKey().mebibytes("VmRSS"));
             report.add(
                     size + "idle agent, resident without files",

@@ -75,7 +75,9 @@ final class ComparedQuorate implements ComparedCluster {
     @Override
     public IdleCost idleCost(String node) {
         return new IdleCost(
-                cluster.agent(node), new GuardProcesses(cluster.node(node).resolve("lease")).pids());
+                cluster.agent(node),
+                new GuardProcesses(cluster.node(node).resolve("lease")).pids(),
+                new NodeProcesses(cluster.node(node).resolve("data")));
     }
 
     @Override

@@ -7,8 +7,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Measures the resources that an agent and its helpers use: the guards for Quorate, and etcd for Patroni. */
-record IdleCost(long agent, List<Long> helpers) {
+/**
+ * Measures the resources that an agent and its helpers use: the guards for Quorate, and etcd for Patroni.
+ *
+ * @param server the processes of the node's server, which also work for the agent
+ */
+record IdleCost(long agent, List<Long> helpers, NodeProcesses server) {
     private static final double KIB_PER_MIB = 1024;
     private static final Duration CLOCK_TICK = Duration.ofMillis(10);
 
@@ -18,17 +22,38 @@ record IdleCost(long agent, List<Long> helpers) {
     static IdleCost of(LocalCluster cluster, String node) throws IOException {
         long agent = Long.parseLong(
                 Files.readString(cluster.node(node).resolve("agent.pid")).strip());
-        return new IdleCost(agent, cluster.guards(node).pids());
+        return new IdleCost(
+                agent,
+                cluster.guards(node).pids(),
+                new NodeProcesses(cluster.node(node).resolve("data")));
     }
 
     List<Long> pids() {
         return Stream.concat(Stream.of(agent), helpers.stream()).toList();
     }
 
-    /** Returns the CPU time that the agent, the helpers and their exited children have used since they started. */
+    /** Returns the CPU time of the agent, the helpers and the server, including their exited children. */
     Duration processorTime() throws IOException {
+        return processorTimeOf(pids()).plus(serverProcessorTime());
+    }
+
+    /** Returns the CPU time of the server. The time of a backend that has exited is part of the postmaster's. */
+    private Duration serverProcessorTime() throws IOException {
+        while (true) {
+            List<Long> processes = server.postgres();
+            try {
+                return processorTimeOf(processes);
+            } catch (IOException e) {
+                if (server.postgres().containsAll(processes)) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private static Duration processorTimeOf(List<Long> pids) throws IOException {
         long ticks = 0;
-        for (long pid : pids()) {
+        for (long pid : pids) {
             String stat = Files.readString(Path.of("/proc", Long.toString(pid), "stat"));
             String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
             ticks += TIME_FIELDS.stream()

@@ -25,7 +25,7 @@ final class PatroniCluster implements ComparedCluster, AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int HTTP_TIMEOUT_MILLIS = 3000;
 
-    /** Has the settings of the HAProxy example in Patroni's documentation, without the statistics page. */
+    /** Follows the example in Patroni's documentation, but checks as often as Quorate's configuration does. */
     private static final String HAPROXY_CONFIGURATION = """
     global
         maxconn 100
@@ -40,7 +40,7 @@ final class PatroniCluster implements ComparedCluster, AutoCloseable {
         bind %s
         option httpchk HEAD /primary
         http-check expect status 200
-        default-server inter 3s fall 3 rise 2 on-marked-down shutdown-sessions
+        default-server inter 100ms fall 3 rise 1 on-marked-down shutdown-sessions
     %s""";
 
     private final ClusterLocation location = ClusterLocation.singleUse(NODES.size());

@@ -25,8 +25,12 @@ import java.util.TreeSet;
 /** Measures two running clusters alternately, and saves the report in {@code output} after every round. */
 record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, BenchmarkReport report, Path output) {
     private static final int FIRST_ROUNDS = Integer.getInteger("benchmark.first.rounds", ROUNDS);
-    private static final Duration BEFORE_IDLE = Duration.ofSeconds(60);
-    private static final Duration IDLE = Duration.ofSeconds(5);
+    private static final Duration BEFORE_IDLE = Duration.ofSeconds(30);
+    private static final Duration IDLE = Duration.ofSeconds(20);
+
+    /** After this time, Java's JIT compiler has almost finished its work. */
+    private static final Duration WARM = Duration.ofMinutes(10);
+
     private static final Duration PGBENCH_WARM_UP = Duration.ofSeconds(2);
     private static final Duration PGBENCH = Duration.ofSeconds(6);
     private static final Duration BEFORE_FAULT = Duration.ofSeconds(2);
@@ -88,22 +92,27 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
         }
     }
 
-    /** Measures both clusters during the same intervals. */
     private void idle() throws IOException, SQLException {
+        long warm = System.nanoTime() + WARM.toNanos();
         sleep(BEFORE_IDLE);
-        List<IdleCost> ofQuorate = idleCosts(quorate);
-        List<IdleCost> ofPatroni = idleCosts(patroni);
+        sampleIdle(" per node, first minutes");
+        sleep(Duration.ofNanos(warm - System.nanoTime()));
+        sampleIdle(" per node, warm");
+    }
+
+    /** Measures both clusters during the same intervals. */
+    private void sampleIdle(String phase) throws IOException, SQLException {
         for (int round = 0; round < ROUNDS; round++) {
-            double quorateBefore = meanProcessorNanos(ofQuorate);
-            double patroniBefore = meanProcessorNanos(ofPatroni);
+            double quorateBefore = meanProcessorNanos(quorate);
+            double patroniBefore = meanProcessorNanos(patroni);
             double percent = timed(() -> sleep(IDLE)).toNanos() / 100.0;
             report.compare(
-                    "idle CPU per node",
+                    "idle CPU" + phase,
                     "% of a processor",
-                    (meanProcessorNanos(ofQuorate) - quorateBefore) / percent,
-                    (meanProcessorNanos(ofPatroni) - patroniBefore) / percent);
-            pair("private memory per node", "MiB", round, cluster -> meanMebibytes(cluster, "RssAnon"));
-            pair("resident memory per node", "MiB", round, cluster -> meanMebibytes(cluster, "VmRSS"));
+                    (meanProcessorNanos(quorate) - quorateBefore) / percent,
+                    (meanProcessorNanos(patroni) - patroniBefore) / percent);
+            pair("private memory" + phase, "MiB", round, cluster -> meanMebibytes(cluster, "RssAnon"));
+            pair("resident memory" + phase, "MiB", round, cluster -> meanMebibytes(cluster, "VmRSS"));
         }
     }
 
@@ -215,7 +224,7 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
         save();
     }
 
-    /** Spreads the events evenly over the 3 s between HAProxy's checks, and so over the renewals and {@code loop_wait}. */
+    /** Spreads the events evenly over 3 s, so that they meet different phases of the renewals and of {@code loop_wait}. */
     private static Duration delay(int round, int rounds) {
         return BEFORE_FAULT.plus(Duration.ofSeconds(3L * round).dividedBy(rounds));
     }
@@ -407,12 +416,12 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
         return costs;
     }
 
-    private static double meanProcessorNanos(List<IdleCost> nodes) throws IOException {
+    private static double meanProcessorNanos(ComparedCluster cluster) throws IOException {
         Duration sum = Duration.ZERO;
-        for (IdleCost node : nodes) {
+        for (IdleCost node : idleCosts(cluster)) {
             sum = sum.plus(node.processorTime());
         }
-        return (double) sum.toNanos() / nodes.size();
+        return (double) sum.toNanos() / NODES.size();
     }
 
     private static double meanMebibytes(ComparedCluster cluster, String field) throws IOException {

@@ -136,7 +136,7 @@ final class PatroniHost {
     }
 
     IdleCost idleCost() {
-        return new IdleCost(process("patroni").pid(), List.of(process("etcd").pid()));
+        return new IdleCost(process("patroni").pid(), List.of(process("etcd").pid()), server());
     }
 
     /** Kills all processes of the node, beginning with Patroni so that it cannot react. */
