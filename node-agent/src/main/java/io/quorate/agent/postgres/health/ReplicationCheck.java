@@ -24,6 +24,7 @@ final class ReplicationCheck {
     private static final Duration LONGEST_COMMIT = Duration.ofSeconds(8);
 
     private static final Duration LONGEST_STALL = Duration.ofSeconds(15);
+    private static final int RAPID_SAMPLES = 10;
 
     private static final String WAITING_COMMITS =
             "SELECT concat_ws(' ', pid, backend_xid, query_start), clock_timestamp() - query_start > '1 s' FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
@@ -40,7 +41,9 @@ final class ReplicationCheck {
 
     private final LongSupplier nanoTime;
     private Map<String, Long> firstSeen = Map.of();
-    private boolean hasSlowCommit;
+
+    /** The number of further samples to take rapidly, because a commit was slow. */
+    private int rapidSamples;
 
     ReplicationCheck(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
@@ -51,14 +54,14 @@ final class ReplicationCheck {
     }
 
     boolean hasLastingWait() {
-        return hasSlowCommit
+        return rapidSamples > 0
                 || firstSeen.values().stream()
                         .anyMatch(since -> nanoTime.getAsLong() - since > LONGEST_COMMIT.toNanos());
     }
 
     private Optional<HealthIssue> commits(ServerSession session) throws SQLException {
         List<Row> rows = session.rows(WAITING_COMMITS).stream().map(Row::new).toList();
-        hasSlowCommit = rows.stream().anyMatch(row -> row.isTrue(1) || hasSlowCommit);
+        rapidSamples = rows.stream().anyMatch(row -> row.isTrue(1)) ? RAPID_SAMPLES : Math.max(0, rapidSamples - 1);
         List<String> waiting = rows.stream().map(row -> row.text(0)).toList();
         return hasLasted(waiting, LONGEST_COMMIT)
                 ? Optional.of(HealthCondition.COMMITS_WAIT.issue(
