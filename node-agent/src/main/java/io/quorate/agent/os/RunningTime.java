@@ -13,14 +13,14 @@ import java.util.function.LongSupplier;
  * information. This class is thread-safe.
  *
  * <p>A thread detects stalls by waking up late, so up to 0.6 s of the first one still count. It then ticks rapidly,
- * because stalls come in series. Each further one counts 50 ms at most, so that an agent that is starved permanently
+ * because stalls come in series. Each further one counts 250 ms at most, so that an agent that is starved permanently
  * still detects a hang. Time spent in garbage collection does not count even then.
  */
 public final class RunningTime {
     private static final long TICK_NANOS = Duration.ofMillis(500).toNanos();
     private static final long RAPID_TICK_NANOS = Duration.ofMillis(10).toNanos();
     private static final long TOLERANCE_NANOS = Duration.ofMillis(100).toNanos();
-    private static final long LATE_TICK_NANOS = Duration.ofMillis(50).toNanos();
+    private static final long LATE_TICK_NANOS = Duration.ofMillis(250).toNanos();
     private static final long RECENT_NANOS = Duration.ofMinutes(1).toNanos();
     private static final int RAPID_TICKS = 100;
 

@@ -43,7 +43,7 @@ class RunningTimeTest {
     @Test
     void the_clock_of_a_permanently_starved_process_still_advances() {
         run(102, 150);
-        assertThat(clock.read()).isEqualTo(millis(5600));
+        assertThat(clock.read()).isEqualTo(millis(16_600));
     }
 
     private void run(int ticks, long lateMillis) {
