@@ -18,6 +18,8 @@ import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -48,6 +50,10 @@ public final class ArchiveReconciler {
      */
     private static final Duration FORMER_PRIMARY_REPORTS = Duration.ofSeconds(3);
 
+    /** After the takeover, a check is followed by a pause of this many times its CPU time, which grows with the backlog. */
+    private static final int PAUSE_FACTOR = 30;
+
+    private static final Duration MAX_PAUSE = Duration.ofSeconds(30);
     private static final Duration LIMIT = Duration.ofSeconds(5);
 
     private final NodeId self;
@@ -59,6 +65,7 @@ public final class ArchiveReconciler {
     private Optional<Promotion> checkedPromotion = Optional.empty();
     private long promotedAtNanos;
     private long checkedAtNanos;
+    private Duration pause = Duration.ZERO;
 
     public ArchiveReconciler(NodeId self, ClusterLog log, StatusBoard board, Journal journal, ServerArchive archive) {
         this.self = self;
@@ -84,9 +91,13 @@ public final class ArchiveReconciler {
             return true;
         }
         if (isDue(state)) {
+            ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+            long before = threads.getCurrentThreadCpuTime();
             for (String event : archive.poll(state.history(), reports(state), LIMIT)) {
                 journal.note(Note.of(state.lastEpoch(), EventCode.WAL_ARCHIVE_CHECKED, event));
             }
+            long used = threads.getCurrentThreadCpuTime() - before;
+            pause = Duration.ofNanos(Math.min(PAUSE_FACTOR * used, MAX_PAUSE.toNanos()));
         }
         return !isWithin(TAKEOVER, promotedAtNanos);
     }
@@ -114,6 +125,8 @@ public final class ArchiveReconciler {
         if (!checkedPromotion.equals(state.primary())) {
             checkedPromotion = state.primary();
             promotedAtNanos = System.nanoTime();
+        } else if (!isWithin(TAKEOVER, promotedAtNanos) && isWithin(pause, checkedAtNanos)) {
+            return false;
         } else if (isWithin(task.isSettling() || !archive.isPolled() ? AFTER_CHANGE : QUIET, checkedAtNanos)) {
             boolean mayCheck = isWithin(TAKEOVER, promotedAtNanos) || !isWithin(BUSY, checkedAtNanos);
             if (!mayCheck || !archive.isPollDue()) {
