@@ -85,6 +85,11 @@ public final class AdoptionPreflight {
                 if (!isRunning) {
                     checkShutdown(draft, control);
                 }
+                if (control.walLevel().equals("minimal")) {
+                    // The first start is a recovery behind the standing fence, which PostgreSQL would refuse.
+                    draft.refuse(
+                            "the server last ran with wal_level 'minimal'; set it to 'replica' and restart the server");
+                }
                 AdoptedSettings adopted = new ConfigurationPreflight(context).check(draft, limit);
                 if (withConsequences) {
                     checkConsequences(draft, control, adopted, isRunning, limit);

@@ -106,6 +106,17 @@ class AdoptionIT {
     }
 
     @Test
+    void a_server_with_minimal_wal_is_adopted_only_after_a_restart() {
+        stopByHand();
+        run("pg_resetwal", data());
+        assertThat(preflight().refusals()).anyMatch(text -> text.contains("wal_level 'minimal'"));
+        startByHand();
+        stopByHand();
+
+        assertThat(preflight().refusals()).isEmpty();
+    }
+
+    @Test
     void a_standby_or_a_crashed_server_is_not_adopted() throws IOException {
         run("pg_ctl", "stop", "-w", "-m", "immediate", "-D", data());
         assertThat(preflight().refusals()).anyMatch(text -> text.contains("not shut down cleanly"));
