@@ -34,7 +34,7 @@ class SlowServerIT {
             END $$""";
 
     private static final String MONITORING_BACKEND =
-            "SELECT pid::text FROM pg_stat_activity WHERE query LIKE 'SELECT r.yes,%'";
+            "SELECT pid::text FROM pg_stat_activity WHERE query LIKE 'WITH auxiliary AS %'";
 
     private final List<Long> stopped = new ArrayList<>();
     private TestServers servers;
