@@ -131,7 +131,7 @@ class FailoverScenarioTest {
 
     @Test
     void an_agent_that_is_stopped_during_a_loop_iteration_leaves_its_primary_running() throws InterruptedException {
-        cluster.a().server().freeze().awaitHeld();
+        cluster.a().server().freeze().awaitLoopHeld();
 
         Thread stopping = new Thread(() -> cluster.a().stopAgent(), "stopping");
         stopping.start();

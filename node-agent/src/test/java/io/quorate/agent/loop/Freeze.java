@@ -1,6 +1,7 @@
 package io.quorate.agent.loop;
 
 import java.util.Optional;
+import org.awaitility.Awaitility;
 
 /**
  * Freezes a whole agent, as a debugger or an overloaded machine does, by blocking every call that it makes.
@@ -8,6 +9,7 @@ import java.util.Optional;
  */
 final class Freeze {
     private volatile Optional<Gate> gate = Optional.empty();
+    private volatile boolean hasHeldLoop;
 
     void begin() {
         gate = Optional.of(new Gate("frozen agent"));
@@ -17,6 +19,12 @@ final class Freeze {
     void awaitHeld() {
         begin();
         gate.ifPresent(Gate::awaitReached);
+    }
+
+    /** Starts the freeze, and waits until the loop is blocked. Another thread of the agent can be blocked earlier. */
+    void awaitLoopHeld() {
+        begin();
+        Awaitility.await("the loop is blocked").until(() -> hasHeldLoop);
     }
 
     /** Ends the freeze. A released call may immediately run into another freeze. */
@@ -32,6 +40,9 @@ final class Freeze {
 
     /** Blocks while the freeze is on. This is called wherever the agent calls one of its ports. */
     void hold() {
+        if (isOn() && Thread.currentThread().getName().equals("agent-loop")) {
+            hasHeldLoop = true;
+        }
         gate.ifPresent(Gate::passUninterruptibly);
     }
 }
