@@ -56,8 +56,8 @@ class LauncherTest {
                         .lines())
                 .containsExactly(
                         "-Xmx128m",
-                        "-Xms34m",
-                        "-Xmn6m",
+                        "-Xms32m",
+                        "-Xmn4m",
                         "-XX:MinHeapFreeRatio=20",
                         "-XX:MetaspaceSize=64m",
                         "-XX:+UseSerialGC",
