@@ -25,13 +25,16 @@ final class PatroniCluster implements ComparedCluster, AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int HTTP_TIMEOUT_MILLIS = 3000;
 
-    /** Follows the example in Patroni's documentation, but checks as often as Quorate's configuration does. */
+    /**
+     * Follows the example in Patroni's documentation, but checks as often as Quorate's configuration does. It does not retry
+     * a connection, because that would keep the client waiting for a stopped server.
+     */
     private static final String HAPROXY_CONFIGURATION = """
     global
         maxconn 100
     defaults
         mode tcp
-        retries 2
+        retries 0
         timeout client 30m
         timeout connect 4s
         timeout server 30m
