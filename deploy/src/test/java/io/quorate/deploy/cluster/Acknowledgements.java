@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
  * Records the acknowledgements that one application received, and the longest gap between two of them. This class is
  * thread-safe.
  */
-final class Acknowledgements {
+public final class Acknowledgements {
     // Guarded by this.
     private final List<Answer> answers = new ArrayList<>();
     private long lastAt = System.nanoTime();
@@ -22,29 +22,29 @@ final class Acknowledgements {
         answers.add(answer);
     }
 
-    synchronized List<Answer> all() {
+    public synchronized List<Answer> all() {
         return List.copyOf(answers);
     }
 
-    synchronized Set<Long> ids() {
+    public synchronized Set<Long> ids() {
         return answers.stream().map(Answer::id).collect(Collectors.toSet());
     }
 
-    synchronized int count() {
+    public synchronized int count() {
         return answers.size();
     }
 
     /** Returns the acknowledgements of requests that were sent after the given time. */
-    synchronized List<Answer> begunAfter(long moment) {
+    public synchronized List<Answer> begunAfter(long moment) {
         return answers.stream().filter(answer -> answer.begun() - moment > 0).toList();
     }
 
     /** Returns the longest gap between two acknowledgements, including the time since the last one. */
-    synchronized Duration longestGap() {
+    public synchronized Duration longestGap() {
         return Duration.ofNanos(Math.max(longestGap, System.nanoTime() - lastAt));
     }
 
-    synchronized void resetGaps() {
+    public synchronized void resetGaps() {
         longestGap = 0;
     }
 }

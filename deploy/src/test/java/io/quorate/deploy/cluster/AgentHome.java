@@ -10,25 +10,25 @@ import java.nio.file.Path;
  * @param directory a directory owned by the user that runs the servers
  * @param portBase the port base, as in {@code up --port-base}
  */
-record AgentHome(Path directory, int portBase) {
-    Path file() {
+public record AgentHome(Path directory, int portBase) {
+    public Path file() {
         return directory.resolve("quorate-agent.yaml");
     }
 
-    Path state() {
+    public Path state() {
         return directory.resolve("state");
     }
 
-    Path data() {
+    public Path data() {
         return directory.resolve("data");
     }
 
-    int apiPort(int node) {
+    public int apiPort(int node) {
         return portBase + 100 + node;
     }
 
     /** Returns a valid agent configuration file for three nodes on the loopback interface. */
-    String yaml() {
+    public String yaml() {
         StringBuilder text = new StringBuilder("cluster: local\nnode: n1\nstate_directory: " + state()
                 + "\nsecrets_directory: " + secrets() + "\npeers:\n");
         for (int node = 1; node <= 3; node++) {
@@ -39,7 +39,7 @@ record AgentHome(Path directory, int portBase) {
         return text + "postgres:\n  data: " + data() + "\n";
     }
 
-    void write(String yaml) throws IOException {
+    public void write(String yaml) throws IOException {
         Files.writeString(file(), yaml);
     }
 

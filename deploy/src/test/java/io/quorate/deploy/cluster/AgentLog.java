@@ -14,30 +14,30 @@ import java.util.Optional;
  *
  * @param linesBefore the number of lines in the log at that point
  */
-record AgentLog(Path file, int linesBefore) {
+public record AgentLog(Path file, int linesBefore) {
     private static final String RUNS = ": agent started";
 
     /** Returns a view of the lines that the node's agent logs from now on. */
-    static AgentLog of(Path node) {
+    public static AgentLog of(Path node) {
         Path file = node.resolve("log/agent.log");
         return new AgentLog(file, lines(file).size());
     }
 
-    List<String> since() {
+    public List<String> since() {
         List<String> lines = lines(file);
         return lines.subList(Math.min(linesBefore, lines.size()), lines.size());
     }
 
-    boolean contains(String text) {
+    public boolean contains(String text) {
         return since().stream().anyMatch(line -> line.contains(text));
     }
 
-    boolean isRunning() {
+    public boolean isRunning() {
         return contains(RUNS);
     }
 
     /** Returns the time from the exit of one agent until the next one is running. */
-    Optional<Duration> startUp() {
+    public Optional<Duration> startUp() {
         Optional<Instant> end = timeOf("supervisor: the agent exited");
         Optional<Instant> start = timeOf(RUNS);
         return end.isPresent() && start.isPresent()
@@ -46,7 +46,7 @@ record AgentLog(Path file, int linesBefore) {
     }
 
     /** Returns the timestamp of the first line that contains the text. */
-    Optional<Instant> timeOf(String text) {
+    public Optional<Instant> timeOf(String text) {
         return since().stream()
                 .filter(line -> line.contains(text))
                 .findFirst()

@@ -8,4 +8,4 @@ package io.quorate.deploy.cluster;
  * @param begun the {@link System#nanoTime} at which the request was sent
  * @param at the time at which the response arrived
  */
-record Answer(long id, long epoch, long begun, long at) {}
+public record Answer(long id, long epoch, long begun, long at) {}

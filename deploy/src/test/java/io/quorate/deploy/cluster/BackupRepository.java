@@ -24,12 +24,12 @@ import java.util.stream.Stream;
  * The pgBackRest repository of a cluster, with helpers for manual restores as a DBA would run them. Closing it removes
  * the repository and all restored data.
  */
-final class BackupRepository implements AutoCloseable {
+public final class BackupRepository implements AutoCloseable {
     /**
      * Backups and restores load the machine heavily. The long lease ensures that only an injected fault makes it
      * expire.
      */
-    static final Map<String, String> LONG_LEASE = Map.of("QUORATE_LEASE_DURATION", "15s");
+    public static final Map<String, String> LONG_LEASE = Map.of("QUORATE_LEASE_DURATION", "15s");
 
     private static final Duration LONG = Duration.ofMinutes(5);
 
@@ -46,14 +46,14 @@ final class BackupRepository implements AutoCloseable {
 
     private String database = "";
 
-    BackupRepository(LocalCluster cluster) throws IOException {
+    public BackupRepository(LocalCluster cluster) throws IOException {
         this.cluster = cluster;
         this.folder = ServerAccount.newDirectory(Path.of(System.getProperty("java.io.tmpdir", "/tmp")));
         this.repository = ServerAccount.newDirectory(folder);
     }
 
     /** Enables backups and returns when the first backup is complete. No backup ever expires. */
-    void turnOn() {
+    public void turnOn() {
         cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
         cluster.succeed(
                 "clusterctl", "backup", "setup", "--repository=" + repository, "--stanza=" + stanza, "--keep=100");
@@ -63,20 +63,20 @@ final class BackupRepository implements AutoCloseable {
         backUp();
     }
 
-    void backUp() {
+    public void backUp() {
         ProgramRun run = tryBackUp();
         assertThat(run.exitCode()).as(() -> run.output() + cluster.describe()).isZero();
     }
 
     /** Takes a full backup. The primary queues it behind a backup that is already running. */
-    ProgramRun tryBackUp() {
+    public ProgramRun tryBackUp() {
         // Two backups can be needed, because the first scheduled one may be running.
         Duration limit = Duration.ofMinutes(7).plusSeconds(LargeDatabase.MEGABYTES / 10);
         return cluster.run(limit, "clusterctl", "backup", "now", "--type=full");
     }
 
     /** Returns the ID of the process that copies the files of a backup. */
-    Optional<Long> copier() {
+    public Optional<Long> copier() {
         return pgBackRestProcesses("backup:local").stream().findFirst();
     }
 
@@ -84,7 +84,7 @@ final class BackupRepository implements AutoCloseable {
      * Waits until no backup is running. This includes a backup whose agent was killed, which would still hold the
      * stanza lock.
      */
-    void awaitNoBackup() {
+    public void awaitNoBackup() {
         cluster.awaitThat(
                 "no backup runs", LONG, () -> pgBackRestProcesses("backup").isEmpty());
     }
@@ -97,7 +97,7 @@ final class BackupRepository implements AutoCloseable {
     }
 
     /** Runs the steps while every listing of the backups hangs, because it opens a named pipe that has no writer. */
-    void whileListingHangs(Runnable steps) throws IOException, InterruptedException {
+    public void whileListingHangs(Runnable steps) throws IOException, InterruptedException {
         Path info = repository.resolve("backup/" + stanza + "/backup.info");
         Path original = Files.move(info, info.resolveSibling("original"));
         assertThat(new ProcessBuilder("mkfifo", "-m", "666", info.toString())
@@ -116,17 +116,17 @@ final class BackupRepository implements AutoCloseable {
     }
 
     /** Returns the directory that holds {@code backup.info} and the backups. */
-    Path backups() {
+    public Path backups() {
         return repository.resolve("backup/" + stanza);
     }
 
     /** Returns true if pgBackRest is copying a backup out of the repository. */
-    boolean isRestoring() {
+    public boolean isRestoring() {
         return !pgBackRestProcesses("restore:local").isEmpty();
     }
 
     /** Makes every restore hang in its copy, by replacing one file of each backup with a named pipe. */
-    void blockRestores() throws IOException {
+    public void blockRestores() throws IOException {
         try (Stream<Path> files = Files.walk(repository)) {
             for (Path file : files.filter(each -> each.toString().matches(".*/pg_data/PG_VERSION[.a-z0-9]*"))
                     .toList()) {
@@ -138,7 +138,7 @@ final class BackupRepository implements AutoCloseable {
     }
 
     /** Simulates a mount that disappears or comes back. */
-    void setReachable(boolean isReachable) throws IOException {
+    public void setReachable(boolean isReachable) throws IOException {
         Files.setPosixFilePermissions(
                 repository, PosixFilePermissions.fromString(isReachable ? "rwx------" : "---------"));
     }
@@ -146,7 +146,7 @@ final class BackupRepository implements AutoCloseable {
     /**
      * Switches the primary's WAL segment and waits until its agent reports that all WAL up to that point is archived.
      */
-    void awaitArchived() {
+    public void awaitArchived() {
         String primary = primary();
         // Write a WAL record first, because otherwise there may be no segment to switch.
         sql("SELECT pg_logical_emit_message(false, 'test', 'end')");
@@ -167,7 +167,7 @@ final class BackupRepository implements AutoCloseable {
     }
 
     /** Waits for a running primary and returns its name. */
-    String primary() {
+    public String primary() {
         return cluster.await(
                         "a primary runs",
                         LocalCluster.STARTUP_TIMEOUT,
@@ -179,24 +179,24 @@ final class BackupRepository implements AutoCloseable {
     }
 
     /** Runs a query on the primary as the superuser. */
-    String sql(String query) {
+    public String sql(String query) {
         return cluster.succeed("psql", primary(), "-AtXqc", query).stdout().strip();
     }
 
     /** Returns the labels of the backups, oldest first. */
-    List<String> labels() {
+    public List<String> labels() {
         return pgBackRest("info", "--output=json").json().path(0).path("backup").findValuesAsText("label");
     }
 
     /** Returns the pgBackRest options that the manual gives for inspecting an earlier state of the database. */
-    static List<String> to(Instant time) {
+    public static List<String> to(Instant time) {
         String target =
                 time.truncatedTo(ChronoUnit.MICROS).toString().replace('T', ' ').replace("Z", "+00");
         return List.of("--archive-mode=off", "--type=time", "--target=" + target, "--target-action=promote");
     }
 
     /** Restores into a temporary directory with the given options and returns the IDs in the table. */
-    NavigableSet<Long> restoredIds(String table, List<String> options) throws IOException {
+    public NavigableSet<Long> restoredIds(String table, List<String> options) throws IOException {
         Path directory = ServerAccount.newDirectory(folder);
         restore(directory, options);
         NavigableSet<Long> ids = ids(directory, table);
@@ -204,7 +204,7 @@ final class BackupRepository implements AutoCloseable {
         return ids;
     }
 
-    void restore(Path directory, List<String> options) {
+    public void restore(Path directory, List<String> options) {
         List<String> all = new ArrayList<>(options);
         all.addAll(List.of("--pg1-path=" + directory, "--log-level-file=off", "restore"));
         pgBackRest(all.toArray(String[]::new));
@@ -214,7 +214,7 @@ final class BackupRepository implements AutoCloseable {
      * Starts a server on the restored data, waits for recovery to finish, reads the IDs in the table and stops the
      * server.
      */
-    NavigableSet<Long> ids(Path directory, String table) throws IOException {
+    public NavigableSet<Long> ids(Path directory, String table) throws IOException {
         Path log = folder.resolve("restored.log");
         Files.deleteIfExists(log);
         String options =
@@ -240,7 +240,7 @@ final class BackupRepository implements AutoCloseable {
         }
     }
 
-    static NavigableSet<Long> numbers(String lines) {
+    public static NavigableSet<Long> numbers(String lines) {
         return lines.lines().map(Long::valueOf).collect(Collectors.toCollection(TreeSet::new));
     }
 

@@ -15,7 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 
 /** Collects the samples of each benchmark measurement and reports their median and range. */
-final class BenchmarkReport {
+public final class BenchmarkReport {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Map<String, String> conditions = new LinkedHashMap<>();
@@ -28,11 +28,11 @@ final class BenchmarkReport {
         conditions.put(name, value);
     }
 
-    void add(String figure, Duration sample) {
+    public void add(String figure, Duration sample) {
         add(figure, "ms", (double) sample.toMillis());
     }
 
-    void add(String figure, String unit, double sample) {
+    public void add(String figure, String unit, double sample) {
         samples.computeIfAbsent(new Name(figure, unit), name -> new ArrayList<>())
                 .add(sample);
     }
@@ -44,7 +44,7 @@ final class BenchmarkReport {
     }
 
     /** Writes the samples collected so far to {@code name.md} and {@code name.json}. */
-    void write(Path directory, String name) throws IOException {
+    public void write(Path directory, String name) throws IOException {
         Files.createDirectories(directory);
         Files.writeString(directory.resolve(name + ".md"), table());
         Files.writeString(directory.resolve(name + ".json"), json());

@@ -13,10 +13,10 @@ import java.nio.file.attribute.PosixFilePermissions;
  * @param portBase the value for {@code up --port-base}
  * @param isKept whether the location is reused by the next cluster
  */
-record ClusterLocation(Path folder, int portBase, boolean isKept) {
+public record ClusterLocation(Path folder, int portBase, boolean isKept) {
     private static final int MAX_JOINING_NODES = 3;
 
-    static ClusterLocation singleUse(int nodes) throws IOException {
+    public static ClusterLocation singleUse(int nodes) throws IOException {
         return make(nodes, false);
     }
 
@@ -37,7 +37,7 @@ record ClusterLocation(Path folder, int portBase, boolean isKept) {
     }
 
     /** Removes the folder, unless it is reused. Called after a cluster has stopped and removed its own files. */
-    void cleanUp() throws IOException {
+    public void cleanUp() throws IOException {
         if (!isKept) {
             LocalCluster.remove(folder);
         }

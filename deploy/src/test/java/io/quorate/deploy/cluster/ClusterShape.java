@@ -15,32 +15,32 @@ import java.util.stream.IntStream;
  * @param priorities the priorities of the data nodes that do not use the default
  * @param isEager whether the cluster is created with eager failover
  */
-record ClusterShape(int nodes, boolean hasWitness, Map<String, Integer> priorities, boolean isEager) {
-    static final ClusterShape TWO_AND_A_WITNESS = new ClusterShape(3, true, Map.of());
+public record ClusterShape(int nodes, boolean hasWitness, Map<String, Integer> priorities, boolean isEager) {
+    public static final ClusterShape TWO_AND_A_WITNESS = new ClusterShape(3, true, Map.of());
 
-    ClusterShape {
+    public ClusterShape {
         priorities = Map.copyOf(priorities);
     }
 
-    ClusterShape(int nodes, boolean hasWitness, Map<String, Integer> priorities) {
+    public ClusterShape(int nodes, boolean hasWitness, Map<String, Integer> priorities) {
         this(nodes, hasWitness, priorities, false);
     }
 
     /** Returns a cluster of data nodes with equal priorities. */
-    static ClusterShape ofData(int nodes) {
+    public static ClusterShape ofData(int nodes) {
         return new ClusterShape(nodes, false, Map.of());
     }
 
-    List<String> names() {
+    public List<String> names() {
         return IntStream.rangeClosed(1, nodes).mapToObj(node -> "n" + node).toList();
     }
 
-    Optional<String> witness() {
+    public Optional<String> witness() {
         return hasWitness ? Optional.of("n" + nodes) : Optional.empty();
     }
 
     /** Returns the names of the nodes that run PostgreSQL. */
-    List<String> dataNames() {
+    public List<String> dataNames() {
         return names().subList(0, hasWitness ? nodes - 1 : nodes);
     }
 

@@ -8,45 +8,45 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /** The output of {@code clusterctl -o json status}. The JSON is empty if the command returned no status. */
-record ClusterStatus(JsonNode json) {
-    static final ClusterStatus NONE = new ClusterStatus(MissingNode.getInstance());
+public record ClusterStatus(JsonNode json) {
+    public static final ClusterStatus NONE = new ClusterStatus(MissingNode.getInstance());
 
-    long epoch() {
+    public long epoch() {
         return json.path("epoch").asLong(-1);
     }
 
     /** Returns true if a majority confirmed the status, as opposed to it being the view of individual agents. */
-    boolean isQuorum() {
+    public boolean isQuorum() {
         return json.path("source").asText().equals("quorum");
     }
 
-    Optional<String> primary() {
+    public Optional<String> primary() {
         return Optional.ofNullable(json.path("primary").asText(null)).filter(name -> !name.isEmpty());
     }
 
     /** Returns the node that is the Raft leader. */
-    String coordinator() {
+    public String coordinator() {
         return json.path("coordinator").asText("unknown");
     }
 
-    String state(String node) {
+    public String state(String node) {
         return member(node).path("state").asText("unknown");
     }
 
-    String role(String node) {
+    public String role(String node) {
         return member(node).path("role").asText("unknown");
     }
 
-    boolean isStreaming(String node) {
+    public boolean isStreaming(String node) {
         return role(node).equals("standby") && state(node).equals("streaming");
     }
 
-    boolean streamsFrom(String node, String upstream) {
+    public boolean streamsFrom(String node, String upstream) {
         return isStreaming(node) && member(node).path("upstream").asText().equals(upstream);
     }
 
     /** Returns the prediction for the loss of a site. */
-    JsonNode lossOf(String site) {
+    public JsonNode lossOf(String site) {
         return stream(json.path("losses"))
                 .filter(loss -> loss.path("site").asText().equals(site))
                 .findFirst()
@@ -54,7 +54,7 @@ record ClusterStatus(JsonNode json) {
     }
 
     /** Returns the recorded synchronous standbys, or empty while the lease holder's epoch is not established. */
-    Optional<List<String>> established() {
+    public Optional<List<String>> established() {
         JsonNode sync = json.path("sync");
         return sync.path("established").asBoolean()
                 ? Optional.of(stream(sync.path("members"))
@@ -67,7 +67,7 @@ record ClusterStatus(JsonNode json) {
      * Returns true if one primary accepts connections, the given number of synchronous standbys stream from it, and no
      * node is unreachable.
      */
-    boolean isHealthy(int standbys) {
+    public boolean isHealthy(int standbys) {
         Optional<String> primary = primary();
         return isQuorum()
                 && primary.isPresent()
@@ -91,14 +91,14 @@ record ClusterStatus(JsonNode json) {
     }
 
     /** Returns the problem messages that are printed below the status table. */
-    List<String> problems() {
+    public List<String> problems() {
         return stream(json.path("problems"))
                 .map(problem -> problem.path("what").asText())
                 .toList();
     }
 
     /** Returns the problem messages about the given node. */
-    List<String> problemsOf(String node) {
+    public List<String> problemsOf(String node) {
         return stream(json.path("problems"))
                 .filter(problem -> problem.path("node").asText().equals(node))
                 .map(problem -> problem.path("what").asText())
@@ -106,7 +106,7 @@ record ClusterStatus(JsonNode json) {
     }
 
     /** Returns true if a problem with the given code mentions the text. */
-    boolean hasProblem(String code, String text) {
+    public boolean hasProblem(String code, String text) {
         return stream(json.path("problems"))
                 .anyMatch(problem -> problem.path("code").asText().equals(code)
                         && problem.path("what").asText().contains(text));

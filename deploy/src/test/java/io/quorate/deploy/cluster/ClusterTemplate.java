@@ -18,9 +18,10 @@ import java.util.Optional;
  * <p>The original and all copies use the same path and addresses, so only one can run at a time. Starting a copy stops
  * the previous one.
  */
-final class ClusterTemplate {
+public final class ClusterTemplate {
     /** Lets a crash of PostgreSQL cause a failover although the previous test or round has just caused one. */
-    static final Map<String, String> REPEATED_FAILOVERS = Map.of("QUORATE_PRIMARY_CRASH_MIN_FAILOVER_INTERVAL", "0s");
+    public static final Map<String, String> REPEATED_FAILOVERS =
+            Map.of("QUORATE_PRIMARY_CRASH_MIN_FAILOVER_INTERVAL", "0s");
 
     private static final Duration COPYING = Duration.ofMinutes(1);
     private static final Map<ClusterShape, ClusterTemplate> KNOWN = new HashMap<>();

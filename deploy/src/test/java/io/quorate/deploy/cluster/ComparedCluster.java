@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.function.DoubleSupplier;
 
 /** The operations that {@link PatroniComparisonIT} performs on both clusters. */
-interface ComparedCluster {
+public interface ComparedCluster {
     List<String> NODES = List.of("n1", "n2", "n3");
 
     String PGBOUNCER = "PgBouncer";

@@ -14,7 +14,7 @@ import java.nio.file.attribute.UserDefinedFileAttributeView;
  * incarnation whose election promises are void. Tests that permanently replace the original with a copy use this class
  * to update the incarnation record.
  */
-final class DataIncarnation {
+public final class DataIncarnation {
     private DataIncarnation() {}
 
     /**
@@ -22,7 +22,7 @@ final class DataIncarnation {
      *
      * @param node the directory of a stopped node
      */
-    static void carryOver(Path node) throws IOException {
+    public static void carryOver(Path node) throws IOException {
         Path record = node.resolve("state/postgres/incarnation");
         Path version = node.resolve("data/PG_VERSION");
         Path control = node.resolve("data/global/pg_control");

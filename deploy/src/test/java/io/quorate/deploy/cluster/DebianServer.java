@@ -14,7 +14,7 @@ import java.util.Map;
  * A PostgreSQL server laid out as by Debian's packages, with its configuration outside the data directory and not
  * managed by Quorate. Closing it stops the server and removes all files.
  */
-final class DebianServer implements AutoCloseable {
+public final class DebianServer implements AutoCloseable {
     private final Path folder;
     private final Path home;
     private final ManualPgCtl server;
@@ -27,7 +27,7 @@ final class DebianServer implements AutoCloseable {
     }
 
     /** Creates and starts a server with the given settings in {@code conf.d} and the given pg_hba.conf rules. */
-    static DebianServer make(String settings, String hbaRules) throws IOException {
+    public static DebianServer make(String settings, String hbaRules) throws IOException {
         Path folder = Files.createTempDirectory("quorate").toRealPath();
         Leftovers.add(folder);
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
@@ -70,12 +70,12 @@ final class DebianServer implements AutoCloseable {
         return home.resolve("etc/postgresql/15/main");
     }
 
-    Path data() {
+    public Path data() {
         return server.data();
     }
 
     /** Creates a directory that can hold a tablespace. */
-    Path newDirectory() throws IOException {
+    public Path newDirectory() throws IOException {
         return ServerAccount.newDirectory(home);
     }
 
@@ -92,12 +92,12 @@ final class DebianServer implements AutoCloseable {
                 "-c config_file=" + etc().resolve("postgresql.conf"));
     }
 
-    void stop() {
+    public void stop() {
         ProgramRun run = server.stop();
         assertThat(run.exitCode()).as(run.output()).isZero();
     }
 
-    String query(String sql) {
+    public String query(String sql) {
         return run("psql", "-h", home.toString(), "-p", String.valueOf(server.port()), "-U", "postgres", "-Atc", sql);
     }
 

@@ -9,11 +9,11 @@ import java.util.TreeMap;
  * Checks the order that fencing must guarantee, as observed by clients on one clock: once a later epoch has responded
  * successfully, no earlier epoch does.
  */
-final class EpochOrder {
+public final class EpochOrder {
     private EpochOrder() {}
 
     /** Returns the successful responses to requests that were sent after a later epoch had first responded. */
-    static List<Answer> begunTooLate(Collection<Answer> answers) {
+    public static List<Answer> begunTooLate(Collection<Answer> answers) {
         Map<Long, Long> first = firstAnswers(answers);
         return answers.stream()
                 .filter(answer -> isAfterLaterEpoch(first, answer.epoch(), answer.begun()))
@@ -25,7 +25,7 @@ final class EpochOrder {
      * sent. A request in flight at that time may have been committed earlier and only reported later. The only
      * requirement for such a row is that it is not lost.
      */
-    static List<Answer> overtaken(Collection<Answer> answers) {
+    public static List<Answer> overtaken(Collection<Answer> answers) {
         Map<Long, Long> first = firstAnswers(answers);
         return answers.stream()
                 .filter(answer -> isAfterLaterEpoch(first, answer.epoch(), answer.at()))

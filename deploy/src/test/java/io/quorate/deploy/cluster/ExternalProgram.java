@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * A program from an operating system package. It runs until it is closed, in its own directory with its configuration
  * file.
  */
-final class ExternalProgram implements AutoCloseable {
+public final class ExternalProgram implements AutoCloseable {
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
     private final Path directory;
@@ -33,14 +33,14 @@ final class ExternalProgram implements AutoCloseable {
      *
      * @param name the name of both the program and its package
      */
-    static ExternalProgram start(String name, Path directory, List<String> arguments) throws IOException {
+    public static ExternalProgram start(String name, Path directory, List<String> arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of(find(name).toString()));
         command.addAll(arguments);
         return start(command, Map.of(), directory);
     }
 
     /** Starts any command, with the given variables added to the environment of the tests. */
-    static ExternalProgram start(List<String> command, Map<String, String> environment, Path directory)
+    public static ExternalProgram start(List<String> command, Map<String, String> environment, Path directory)
             throws IOException {
         ProcessBuilder builder = new ProcessBuilder(command);
         builder.environment().putAll(environment);
@@ -55,7 +55,7 @@ final class ExternalProgram implements AutoCloseable {
      * Finds an installed program. A missing program fails the test instead of skipping it, because the test is useless
      * without it.
      */
-    static Path find(String name) {
+    public static Path find(String name) {
         return Stream.of("/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin")
                 .map(folder -> Path.of(folder, name))
                 .filter(Files::isExecutable)
@@ -65,7 +65,7 @@ final class ExternalProgram implements AutoCloseable {
     }
 
     /** Returns the directory of a set of programs from {@code deploy/local/fetch-debian}, which requires root. */
-    static Path fromDebian13(String set) {
+    public static Path fromDebian13(String set) {
         return Path.of(ProgramRun.of(
                         System.getenv(),
                         Duration.ofMinutes(15),
@@ -77,17 +77,17 @@ final class ExternalProgram implements AutoCloseable {
         return directory.resolve("log");
     }
 
-    void signal(String name) {
+    public void signal(String name) {
         assertThat(NodeProcesses.signal(name, process.pid())).as(describe()).isTrue();
     }
 
-    int awaitExitCode(Duration deadline) {
+    public int awaitExitCode(Duration deadline) {
         Waiting.until("the program exits", deadline, () -> !process.isAlive(), this::describe);
         return process.exitValue();
     }
 
     /** Returns whether the program is running and its output, for a failure message. */
-    String describe() {
+    public String describe() {
         try {
             return "running: " + process.isAlive() + "\n" + Files.readString(log(directory));
         } catch (IOException e) {

@@ -18,7 +18,7 @@ import java.util.Set;
  * @param acknowledged the number of acknowledged rows
  * @param missing the acknowledged rows that the primary lacks after the fault
  */
-record FaultMeasurement(
+public record FaultMeasurement(
         String fault,
         String raftLeader,
         Duration gap,
@@ -26,15 +26,15 @@ record FaultMeasurement(
         long epoch,
         int acknowledged,
         Set<String> missing) {
-    void assertGapBelow(Duration bound) {
+    public void assertGapBelow(Duration bound) {
         assertThat(gap).as("between two acknowledged rows: " + this).isLessThan(bound);
     }
 
-    void assertRejoinedWithin(Duration bound) {
+    public void assertRejoinedWithin(Duration bound) {
         assertThat(rejoin).as("until the old primary streams: " + this).isLessThanOrEqualTo(bound);
     }
 
-    void assertNothingMissing() {
+    public void assertNothingMissing() {
         assertThat(missing).as("acknowledged and lost: " + this).isEmpty();
     }
 }

@@ -15,7 +15,7 @@ import java.util.Optional;
  *
  * @param file the file, or empty to run all rounds and record nothing
  */
-record FinishedRounds(Optional<Path> file) {
+public record FinishedRounds(Optional<Path> file) {
     private static final String SETTING = "endurance.record";
 
     static FinishedRounds ofThisBuild() {
@@ -25,7 +25,7 @@ record FinishedRounds(Optional<Path> file) {
     }
 
     /** Returns true if rounds are recorded, which means that this is a long run. */
-    static boolean areKept() {
+    public static boolean areKept() {
         return ofThisBuild().file.isPresent();
     }
 

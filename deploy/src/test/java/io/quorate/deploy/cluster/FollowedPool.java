@@ -21,12 +21,12 @@ import java.util.Map;
  * Runs the real PgBouncer in transaction mode with the packaged {@code clusterctl follow}, set up as the manual
  * describes. Closing the pool stops all programs that it started.
  */
-final class FollowedPool implements AutoCloseable {
-    static final Duration SOON = Duration.ofSeconds(40);
-    static final String AUTH_PASSWORD = "lookup-password";
+public final class FollowedPool implements AutoCloseable {
+    public static final Duration SOON = Duration.ofSeconds(40);
+    public static final String AUTH_PASSWORD = "lookup-password";
 
     /** With explicit JVM options, as in its systemd unit, the program writes no class data archive. */
-    static final Map<String, String> SERVICE_ENVIRONMENT = Map.of(
+    public static final Map<String, String> SERVICE_ENVIRONMENT = Map.of(
             "JAVA_HOME",
             requireNonNull(System.getProperty("java.home")),
             "CLUSTERCTL_JAVA_OPTS",
@@ -49,13 +49,13 @@ final class FollowedPool implements AutoCloseable {
 
     private final LocalCluster cluster;
     private final Path folder;
-    final Path home;
-    final int port = FreePorts.next();
-    final String password;
+    public final Path home;
+    public final int port = FreePorts.next();
+    public final String password;
     private final Deque<ExternalProgram> started = new ArrayDeque<>();
     private final Runnable onExit = this::stopPrograms;
 
-    FollowedPool(LocalCluster cluster) throws IOException {
+    public FollowedPool(LocalCluster cluster) throws IOException {
         this.cluster = cluster;
         this.folder = Files.createTempDirectory("quorate").toRealPath();
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
@@ -65,7 +65,7 @@ final class FollowedPool implements AutoCloseable {
     }
 
     /** Starts {@code clusterctl follow} with the address of only one agent. It discovers the others. */
-    ExternalProgram startFollower(String... options) throws IOException {
+    public ExternalProgram startFollower(String... options) throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 cluster.directory.resolve("dist/bin/clusterctl").toString(),
                 "follow",
@@ -82,7 +82,7 @@ final class FollowedPool implements AutoCloseable {
     }
 
     /** Runs {@code clusterctl pgbouncer setup} for this pool's directory and port. */
-    ProgramRun setUp(String certificate, String user, String itsPassword, String... options) throws IOException {
+    public ProgramRun setUp(String certificate, String user, String itsPassword, String... options) throws IOException {
         Map<String, String> environment = new HashMap<>(SERVICE_ENVIRONMENT);
         environment.put("PGPASSWORD", itsPassword);
         environment.put("PGBOUNCER_AUTH_PASSWORD", AUTH_PASSWORD);
@@ -100,7 +100,7 @@ final class FollowedPool implements AutoCloseable {
     }
 
     /** Returns the content of a new file from {@code quorate-agent access --pool}. */
-    String newCertificate(String name) throws IOException {
+    public String newCertificate(String name) throws IOException {
         Path file = ServerAccount.newDirectory(folder).resolve(name + ".pem");
         ProgramRun run = ProgramRun.of(
                 SERVICE_ENVIRONMENT,
@@ -117,7 +117,7 @@ final class FollowedPool implements AutoCloseable {
     }
 
     /** Runs the script of {@code clusterctl pgbouncer auth-sql} in the database app, and adds a role to the group. */
-    void createLookup(String group, String member) {
+    public void createLookup(String group, String member) {
         cluster.succeed(
                 "psql",
                 cluster.status().primary().orElseThrow(),
@@ -129,7 +129,7 @@ final class FollowedPool implements AutoCloseable {
     }
 
     /** Starts PgBouncer with the files that are in the pool's directory. */
-    ExternalProgram startConfigured(Path program, ExternalProgram follower) throws IOException {
+    public ExternalProgram startConfigured(Path program, ExternalProgram follower) throws IOException {
         ExternalProgram pgBouncer = start(
                 ServerAccount.command(List.of(
                         program.toString(), home.resolve("pgbouncer.ini").toString())),
@@ -139,7 +139,7 @@ final class FollowedPool implements AutoCloseable {
     }
 
     /** Starts PgBouncer once the follower has written the database file, and waits until the follower controls it. */
-    ExternalProgram startPgBouncer(ExternalProgram follower) throws IOException {
+    public ExternalProgram startPgBouncer(ExternalProgram follower) throws IOException {
         Waiting.until("the file is there", SOON, () -> Files.exists(home.resolve("databases.ini")), this::describe);
         Path users = Files.writeString(home.resolve("userlist.txt"), "\"app\" \"" + password + "\"\n");
         Path settings = Files.writeString(home.resolve("pgbouncer.ini"), SETTINGS.formatted(port, home));
@@ -149,7 +149,7 @@ final class FollowedPool implements AutoCloseable {
     }
 
     /** Starts pgbench. SIGALRM stops it as if its time limit had expired. */
-    ExternalProgram startPgbench(String... options) throws IOException {
+    public ExternalProgram startPgbench(String... options) throws IOException {
         List<String> command = new ArrayList<>(
                 List.of(LocalCluster.postgresPrograms().resolve("pgbench").toString(), "-h", "127.0.0.1", "-U", "app"));
         command.addAll(List.of("-p", String.valueOf(port)));
@@ -169,7 +169,7 @@ final class FollowedPool implements AutoCloseable {
      * Returns a JDBC URL without server-side prepared statements, because the next transaction may run on another
      * server.
      */
-    String jdbcUrl(Duration timeout) {
+    public String jdbcUrl(Duration timeout) {
         return cluster.jdbcUrlAt(port, timeout) + "&prepareThreshold=0";
     }
 
@@ -184,16 +184,16 @@ final class FollowedPool implements AutoCloseable {
         }
     }
 
-    void awaitServer(String node) {
+    public void awaitServer(String node) {
         Waiting.until(
                 "the pool points to " + node, SOON, () -> serverPort() == cluster.postgresPort(node), this::describe);
     }
 
-    void awaitOutput(ExternalProgram program, String text) {
+    public void awaitOutput(ExternalProgram program, String text) {
         Waiting.until(text, SOON, () -> program.describe().contains(text), this::describe);
     }
 
-    String describe() {
+    public String describe() {
         return String.join("\n", started.stream().map(ExternalProgram::describe).toList());
     }
 

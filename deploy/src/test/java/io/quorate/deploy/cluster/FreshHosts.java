@@ -24,7 +24,7 @@ import org.awaitility.core.ConditionTimeoutException;
  * {@link NodeNetwork its own network}, and environment variables give it its own paths instead of {@code /etc/quorate}
  * and {@code /var/lib/quorate}. Closing kills all their processes and removes the hosts.
  */
-final class FreshHosts implements AutoCloseable {
+public final class FreshHosts implements AutoCloseable {
     private static final int API = 7401;
     private static final Duration COMMAND = Duration.ofSeconds(60);
     private static final Duration STOP = Duration.ofSeconds(10);
@@ -38,11 +38,11 @@ final class FreshHosts implements AutoCloseable {
     private final List<String> typed = new ArrayList<>();
     private final Set<String> witnesses = new HashSet<>();
 
-    FreshHosts(List<String> names) throws IOException {
+    public FreshHosts(List<String> names) throws IOException {
         this(names, false);
     }
 
-    FreshHosts(List<String> names, boolean isIpv6) throws IOException {
+    public FreshHosts(List<String> names, boolean isIpv6) throws IOException {
         this.names = List.copyOf(names);
         this.programs = UnpackedPrograms.ofThisRun();
         this.directory =
@@ -51,52 +51,52 @@ final class FreshHosts implements AutoCloseable {
         Leftovers.add(onExit);
     }
 
-    NodeNetwork network() {
+    public NodeNetwork network() {
         return network;
     }
 
-    String address(String host) {
+    public String address(String host) {
         return network.address(host);
     }
 
-    String address(String host, int port) {
+    public String address(String host, int port) {
         return new Endpoint(address(host), port).toString();
     }
 
-    void partition(String host) {
+    public void partition(String host) {
         network.partition(host);
     }
 
-    void heal() {
+    public void heal() {
         network.heal();
     }
 
     /** Leaves the data directory out of the host's environment, because a witness rejects that setting. */
-    void useAsWitness(String host) {
+    public void useAsWitness(String host) {
         witnesses.add(host);
     }
 
-    void renumber(String host) {
+    public void renumber(String host) {
         network.renumber(host);
     }
 
     /** Runs a command line on the host as the server user, and records it as typed by the operator. */
-    ProgramRun type(String host, String line) {
+    public ProgramRun type(String host, String line) {
         typed.add(line);
         return shell(host, line);
     }
 
     /** Runs a command line without recording it, for commands that the setup does not need. */
-    ProgramRun runUnrecorded(String host, String line) {
+    public ProgramRun runUnrecorded(String host, String line) {
         return shell(host, line);
     }
 
     /** Returns true if nothing has been written on the host. */
-    boolean isFresh(String host) {
+    public boolean isFresh(String host) {
         return Files.notExists(directory.resolve(host));
     }
 
-    void awaitAgentExit(String host) {
+    public void awaitAgentExit(String host) {
         awaitThat(
                 "the agent of " + host + " exits",
                 COMMAND,
@@ -104,24 +104,24 @@ final class FreshHosts implements AutoCloseable {
                         .noneMatch(pid -> NodeProcesses.commandLine(pid).contains("bin/java")));
     }
 
-    boolean isStopped(String host) {
+    public boolean isStopped(String host) {
         return network.pids(host).isEmpty();
     }
 
     /** Returns all command lines recorded so far. */
-    List<String> typed() {
+    public List<String> typed() {
         return List.copyOf(typed);
     }
 
     /**
      * Starts the agent as the service manager would, with the same command on every host, and waits until it listens.
      */
-    void startService(String host) {
+    public void startService(String host) {
         startService(host, "");
     }
 
     /** Starts the agent after the given shell commands, which can change its environment. */
-    void startService(String host, String prefix) {
+    public void startService(String host, String prefix) {
         ProgramRun run = shell(host, prefix + "setsid --fork quorate-agent run </dev/null >>" + log(host) + " 2>&1");
         if (run.exitCode() != 0) {
             throw new AssertionError(run.output());
@@ -152,15 +152,15 @@ final class FreshHosts implements AutoCloseable {
                 environment, COMMAND, network.on(host, ServerAccount.command(List.of("bash", "-c", prefix + line))));
     }
 
-    Path data(String host) {
+    public Path data(String host) {
         return directory.resolve(host).resolve("data");
     }
 
-    Path log(String host) {
+    public Path log(String host) {
         return directory.resolve(host + ".log");
     }
 
-    ClusterStatus await(String what, Duration deadline, Predicate<ClusterStatus> condition) {
+    public ClusterStatus await(String what, Duration deadline, Predicate<ClusterStatus> condition) {
         List<ClusterStatus> last = new ArrayList<>();
         awaitThat(what, deadline, () -> {
             last.add(0, new ClusterStatus(client.status(endpoint(), InProcessClusterctl.access(directory))));
@@ -177,19 +177,19 @@ final class FreshHosts implements AutoCloseable {
         return names.stream().map(host -> address(host, API)).collect(Collectors.joining(","));
     }
 
-    void awaitThat(String what, Duration deadline, Callable<Boolean> condition) {
+    public void awaitThat(String what, Duration deadline, Callable<Boolean> condition) {
         Waiting.until(what, deadline, condition, this::describe);
     }
 
     /** Returns the cluster status and the end of every log, for a failure message. */
-    String describe() {
+    public String describe() {
         StringBuilder text = new StringBuilder(ask("status").output());
         names.forEach(host -> text.append(LocalCluster.end(log(host))));
         return text.toString();
     }
 
     /** Returns everything that can be read afterwards: the event log and all agent logs. */
-    String records() {
+    public String records() {
         StringBuilder text = new StringBuilder(ask("--timeout", "20s", "events").output());
         for (String host : names) {
             try {
@@ -225,7 +225,7 @@ final class FreshHosts implements AutoCloseable {
     /**
      * Stops all processes of the host. PostgreSQL is given time to exit, because a killed server leaks shared memory.
      */
-    void stop(String host) {
+    public void stop(String host) {
         NodeProcesses processes = new NodeProcesses(data(host));
         List<Long> servers = processes.postgres();
         network.pids(host).stream()

@@ -11,17 +11,17 @@ import java.util.List;
  *
  * @param lease the directory with the deadline file that the guards read
  */
-record GuardProcesses(Path lease) {
+public record GuardProcesses(Path lease) {
     private static final String PROGRAM = "/guard.sh";
 
     /** Returns the current time on the guards' clock, which is the time since boot, including suspend. */
-    static Duration now() throws IOException {
+    public static Duration now() throws IOException {
         String uptime = Files.readString(Path.of("/proc/uptime"));
         return Duration.ofMillis(Math.round(Double.parseDouble(uptime.split(" ", 2)[0]) * 1000));
     }
 
     /** Returns the time on the guards' clock at which they kill the server, or zero if no deadline is set. */
-    Duration deadline() throws IOException {
+    public Duration deadline() throws IOException {
         String value = Files.readString(lease.resolve("deadline")).strip().split(" ", 2)[1];
         return value.chars().allMatch(Character::isDigit)
                 ? Duration.ofMillis(10 * Long.parseLong(value))
@@ -29,7 +29,7 @@ record GuardProcesses(Path lease) {
     }
 
     /** Returns the PIDs of the guards. There are two unless a test has interfered with them. */
-    List<Long> pids() {
+    public List<Long> pids() {
         List<Long> all = NodeProcesses.matching(process -> {
             List<String> arguments = List.of(NodeProcesses.commandLine(process).split("\0"));
             return arguments.contains(lease.toString())

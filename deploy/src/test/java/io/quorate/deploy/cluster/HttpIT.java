@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests real agents with the real HAProxy and Prometheus, using the configurations that Quorate provides. */
 @Tag("slow")
 @ExtendWith(SharedCluster.class)
-class HttpIT {
+public class HttpIT {
     private static final Path DEPLOY = LocalCluster.SCRIPTS.resolveSibling(".").normalize();
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     /** Allows for a few health checks, 1 to 3 s apart, on a busy machine. */
@@ -224,7 +224,7 @@ class HttpIT {
         return Files.writeString(directory.resolve("prometheus.yml"), text);
     }
 
-    static Path configureHaproxy(LocalCluster cluster, Path directory, int writes, int reads, String... options)
+    public static Path configureHaproxy(LocalCluster cluster, Path directory, int writes, int reads, String... options)
             throws IOException {
         String text = cluster.succeed(
                         "clusterctl",

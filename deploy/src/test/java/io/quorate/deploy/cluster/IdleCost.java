@@ -12,14 +12,14 @@ import java.util.stream.Stream;
  *
  * @param server the processes of the node's server, which also work for the agent
  */
-record IdleCost(long agent, List<Long> helpers, NodeProcesses server) {
+public record IdleCost(long agent, List<Long> helpers, NodeProcesses server) {
     private static final double KIB_PER_MIB = 1024;
     private static final Duration CLOCK_TICK = Duration.ofMillis(10);
 
     /** The positions of utime, stime, cutime and cstime after the command name in the stat file of proc(5). */
     private static final List<Integer> TIME_FIELDS = List.of(11, 12, 13, 14);
 
-    static IdleCost of(LocalCluster cluster, String node) throws IOException {
+    public static IdleCost of(LocalCluster cluster, String node) throws IOException {
         long agent = Long.parseLong(
                 Files.readString(cluster.node(node).resolve("agent.pid")).strip());
         return new IdleCost(
@@ -28,12 +28,12 @@ record IdleCost(long agent, List<Long> helpers, NodeProcesses server) {
                 new NodeProcesses(cluster.node(node).resolve("data")));
     }
 
-    List<Long> pids() {
+    public List<Long> pids() {
         return Stream.concat(Stream.of(agent), helpers.stream()).toList();
     }
 
     /** Returns the CPU time of the agent, the helpers and the server, including their exited children. */
-    Duration processorTime() throws IOException {
+    public Duration processorTime() throws IOException {
         return processorTimeOf(pids()).plus(serverProcessorTime());
     }
 
@@ -68,12 +68,12 @@ record IdleCost(long agent, List<Long> helpers, NodeProcesses server) {
      *
      * @param field the name of a field of the {@code status} file described in proc(5)
      */
-    double mebibytes(String field) throws IOException {
+    public double mebibytes(String field) throws IOException {
         return mebibytesOf(agent, field);
     }
 
     /** Returns the sum of a memory value of the agent and the helpers in MiB. */
-    double totalMebibytes(String field) throws IOException {
+    public double totalMebibytes(String field) throws IOException {
         double sum = 0;
         for (long pid : pids()) {
             sum += mebibytesOf(pid, field);

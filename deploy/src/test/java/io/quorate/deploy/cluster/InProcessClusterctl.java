@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
  * cost more than the cluster itself. {@link ClusterctlIT} tests the packaged program, which also runs every command
  * that changes something.
  */
-final class InProcessClusterctl {
+public final class InProcessClusterctl {
     private static final int MAX_NODES = 9;
 
     private InProcessClusterctl() {}
@@ -26,11 +26,11 @@ final class InProcessClusterctl {
      * @param cluster the directory that contains the files of the nodes
      * @param endpoints a comma-separated list of agent endpoints
      */
-    static ProgramRun run(Path cluster, String endpoints, String... arguments) {
+    public static ProgramRun run(Path cluster, String endpoints, String... arguments) {
         return run(access(cluster), endpoints, arguments);
     }
 
-    static ProgramRun run(String access, String endpoints, String... arguments) {
+    public static ProgramRun run(String access, String endpoints, String... arguments) {
         List<String> all = new ArrayList<>(List.of("--endpoints=" + endpoints));
         all.addAll(List.of(arguments));
         StringWriter out = new StringWriter();

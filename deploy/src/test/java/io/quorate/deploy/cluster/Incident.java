@@ -17,24 +17,24 @@ import java.util.concurrent.Callable;
  *
  * @param primary the primary before the fault
  */
-record Incident(LocalCluster cluster, ClusterStatus before, String primary, MeasurementTable figures) {
-    static final Duration WRITABLE = Duration.ofSeconds(40);
-    static final Duration STREAMS = Duration.ofSeconds(90);
+public record Incident(LocalCluster cluster, ClusterStatus before, String primary, MeasurementTable figures) {
+    public static final Duration WRITABLE = Duration.ofSeconds(40);
+    public static final Duration STREAMS = Duration.ofSeconds(90);
 
     private static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(25);
 
-    static Incident in(LocalCluster cluster, MeasurementTable figures) {
+    public static Incident in(LocalCluster cluster, MeasurementTable figures) {
         ClusterStatus before = cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
         return new Incident(cluster, before, before.primary().orElseThrow(), figures);
     }
 
     /** Returns the nodes that were standbys before the fault. */
-    List<String> standbys() {
+    public List<String> standbys() {
         return cluster.dataNamesExcept(primary);
     }
 
     /** Starts an application that inserts into whichever server is writable. The caller must close it. */
-    InsertLoad load() throws SQLException {
+    public InsertLoad load() throws SQLException {
         return InsertLoad.start(cluster.jdbcUrl());
     }
 
@@ -42,7 +42,7 @@ record Incident(LocalCluster cluster, ClusterStatus before, String primary, Meas
      * Waits until another node holds the next epoch and rows are acknowledged again. Polls the servers first and runs
      * clusterctl only afterwards, because starting it would take CPU time from the measured failover.
      */
-    Succession awaitSuccessor(InsertLoad load) {
+    public Succession awaitSuccessor(InsertLoad load) {
         Succession seen = Succession.watch(cluster, primary, WRITABLE);
         ClusterStatus after = cluster.await(
                 "another primary than " + primary,
@@ -55,19 +55,19 @@ record Incident(LocalCluster cluster, ClusterStatus before, String primary, Meas
     }
 
     /** Waits for the given time, so that faults occur at different points of the lease. */
-    void awaitDelay(Duration later) {
+    public void awaitDelay(Duration later) {
         long start = System.nanoTime();
         cluster.awaitThat(
                 "the delay has elapsed", later.plus(WRITABLE), () -> System.nanoTime() - start >= later.toNanos());
     }
 
-    void awaitRows(String what, InsertLoad load) {
+    public void awaitRows(String what, InsertLoad load) {
         int count = load.count();
         cluster.awaitThat(what, WRITABLE, () -> load.count() > count);
     }
 
     /** Starts the node and returns the time until it streams. */
-    Duration start(String node) {
+    public Duration start(String node) {
         // The last report of the node stays valid for two seconds after it went down.
         cluster.await(node + " is no longer reported as a standby", STREAMS, now -> !now.isStreaming(node));
         long start = System.nanoTime();
@@ -78,13 +78,13 @@ record Incident(LocalCluster cluster, ClusterStatus before, String primary, Meas
     /**
      * Waits until the node streams, and returns the time elapsed since {@code start}, a {@link System#nanoTime} value.
      */
-    Duration awaitStreaming(String node, long start) {
+    public Duration awaitStreaming(String node, long start) {
         cluster.await(node + " streams", STREAMS, now -> now.isStreaming(node));
         return Duration.ofNanos(System.nanoTime() - start);
     }
 
     /** Waits until the node has no PostgreSQL process left. */
-    void awaitGone(String node) {
+    public void awaitGone(String node) {
         Callable<Boolean> isGone = () -> cluster.processes(node).postgres().isEmpty();
         cluster.awaitThat("PostgreSQL of " + node + " is gone", WRITABLE, isGone);
     }
@@ -93,11 +93,11 @@ record Incident(LocalCluster cluster, ClusterStatus before, String primary, Meas
      * Starts applications that connect only to the old primary, with a timeout longer than any freeze in these tests.
      * The caller must close them.
      */
-    Loads loadsOnPrimary(int count) throws SQLException {
+    public Loads loadsOnPrimary(int count) throws SQLException {
         return Loads.start(cluster.jdbcUrlOf(primary, CLIENT_TIMEOUT), count);
     }
 
-    FaultMeasurement report(String fault, InsertLoad load, Duration rejoin) throws SQLException {
+    public FaultMeasurement report(String fault, InsertLoad load, Duration rejoin) throws SQLException {
         return report(fault, List.of(load), rejoin);
     }
 
@@ -105,7 +105,7 @@ record Incident(LocalCluster cluster, ClusterStatus before, String primary, Meas
      * Stops the loads, waits until the cluster is healthy, and records and returns the measurements. The gap is that of
      * the first load. Fails if an acknowledged row is missing or if a row was acknowledged in a superseded epoch.
      */
-    FaultMeasurement report(String fault, List<InsertLoad> loads, Duration rejoin) throws SQLException {
+    public FaultMeasurement report(String fault, List<InsertLoad> loads, Duration rejoin) throws SQLException {
         Duration gap = loads.get(0).acknowledgements().longestGap();
         loads.forEach(InsertLoad::close);
         ClusterStatus after = cluster.awaitHealthy(STREAMS);
@@ -138,12 +138,12 @@ record Incident(LocalCluster cluster, ClusterStatus before, String primary, Meas
     }
 
     /** Asserts that the reason of the last promotion in the history contains the text. */
-    void assertLastReason(String text) {
+    public void assertLastReason(String text) {
         assertThat(lastPromotion().path("reason").asText()).contains(text);
     }
 
     /** Returns the first node that was promoted after the fault. On a busy machine it may no longer be the primary. */
-    String nextHolder() {
+    public String nextHolder() {
         return promotions().stream()
                 .filter(promotion -> promotion.path("epoch").asLong() > before.epoch())
                 .map(promotion -> promotion.path("holder").asText())
@@ -157,7 +157,7 @@ record Incident(LocalCluster cluster, ClusterStatus before, String primary, Meas
     }
 
     /** Returns the promotions, oldest first. */
-    List<JsonNode> promotions() {
+    public List<JsonNode> promotions() {
         List<JsonNode> promotions = new ArrayList<>();
         cluster.awaitThat("clusterctl history answers", WRITABLE, () -> {
             cluster.history().forEach(promotions::add);

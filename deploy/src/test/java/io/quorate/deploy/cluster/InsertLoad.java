@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * An application that inserts rows with unique IDs, one at a time. Depending on its URL, it writes to whichever server
  * is writable or always to the same one. It records which rows were acknowledged, when, and in which epoch.
  */
-final class InsertLoad implements AutoCloseable {
+public final class InsertLoad implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofMillis(5);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
     private static final AtomicInteger TABLES = new AtomicInteger();
@@ -42,7 +42,7 @@ final class InsertLoad implements AutoCloseable {
     }
 
     /** Creates a table and starts inserting. */
-    static InsertLoad start(String url) throws SQLException {
+    public static InsertLoad start(String url) throws SQLException {
         return start(url, "load_" + TABLES.incrementAndGet());
     }
 
@@ -51,7 +51,7 @@ final class InsertLoad implements AutoCloseable {
      *
      * @param table a table that no other client uses
      */
-    static InsertLoad start(String url, String table) throws SQLException {
+    public static InsertLoad start(String url, String table) throws SQLException {
         return start(url, table, ServerProbe.BETWEEN_ATTEMPTS);
     }
 
@@ -60,7 +60,7 @@ final class InsertLoad implements AutoCloseable {
      *
      * @param betweenAttempts the delay between connection attempts
      */
-    static InsertLoad start(String url, String table, Duration betweenAttempts) throws SQLException {
+    public static InsertLoad start(String url, String table, Duration betweenAttempts) throws SQLException {
         return start(url, table, betweenAttempts, "SELECT current_setting('quorate.epoch')::bigint");
     }
 
@@ -69,7 +69,8 @@ final class InsertLoad implements AutoCloseable {
      *
      * @param epochQuery a query for a number that increases with every promotion
      */
-    static InsertLoad start(String url, String table, Duration betweenAttempts, String epochQuery) throws SQLException {
+    public static InsertLoad start(String url, String table, Duration betweenAttempts, String epochQuery)
+            throws SQLException {
         InsertLoad load = new InsertLoad(url, table, betweenAttempts, epochQuery);
         try (Connection connection = DriverManager.getConnection(url);
                 Statement statement = connection.createStatement()) {
@@ -82,25 +83,25 @@ final class InsertLoad implements AutoCloseable {
         return load;
     }
 
-    String table() {
+    public String table() {
         return table;
     }
 
-    Acknowledgements acknowledgements() {
+    public Acknowledgements acknowledgements() {
         return acknowledgements;
     }
 
-    int count() {
+    public int count() {
         return acknowledgements.count();
     }
 
     /** Returns the number of times the load has connected. */
-    int sessions() {
+    public int sessions() {
         return sessions.get();
     }
 
     /** Returns the last error, for the message of a failed assertion. */
-    String lastFailure() {
+    public String lastFailure() {
         return lastFailure;
     }
 
@@ -169,7 +170,7 @@ final class InsertLoad implements AutoCloseable {
         }
     }
 
-    static void closeQuietly(@Nullable Connection connection) {
+    public static void closeQuietly(@Nullable Connection connection) {
         if (connection == null) {
             return;
         }

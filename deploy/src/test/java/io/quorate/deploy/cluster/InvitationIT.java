@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
  * Tests setting up a cluster on unconfigured hosts with the commands that an operator types or pastes. Needs root, and
  * is skipped if networks cannot be created.
  */
-class InvitationIT {
+public class InvitationIT {
     private static final Duration CLUSTER_TIMEOUT = Duration.ofSeconds(90);
 
     @BeforeAll
@@ -134,13 +134,13 @@ class InvitationIT {
         hosts.await("the remaining three nodes are healthy", CLUSTER_TIMEOUT, now -> now.isHealthy(2));
     }
 
-    static void joins(FreshHosts hosts, String host, String line) {
+    public static void joins(FreshHosts hosts, String host, String line) {
         ProgramRun joined = hosts.type(host, line);
         assertThat(joined.exitCode()).as(joined.output()).isZero();
         hosts.startService(host);
     }
 
-    static List<String> joinCommands(ProgramRun run) {
+    public static List<String> joinCommands(ProgramRun run) {
         return run.stdout()
                 .lines()
                 .filter(line -> line.startsWith("quorate-agent join "))

@@ -13,9 +13,9 @@ import java.time.Duration;
  * <p>A row fills one page and is neither compressed nor moved to a TOAST table, which costs the least CPU time per
  * byte. All rows have the same payload, so compare uncompressed sizes when you measure a transfer.
  */
-final class LargeDatabase {
-    static final int MEGABYTES = count("large.megabytes", 100);
-    static final int TABLES = 100;
+public final class LargeDatabase {
+    public static final int MEGABYTES = count("large.megabytes", 100);
+    public static final int TABLES = 100;
 
     private static final int ROWS_PER_MEGABYTE = 128;
     private static final int PAYLOAD_BYTES = 8000;
@@ -24,21 +24,21 @@ final class LargeDatabase {
     private LargeDatabase() {}
 
     /** Returns the name of a table. The tables are numbered from 1. */
-    static String table(int number) {
+    public static String table(int number) {
         return "large_" + number;
     }
 
     /** Returns the number of rows in each table of a database of the given size. */
-    static long rowsPerTable(int megabytes) {
+    public static long rowsPerTable(int megabytes) {
         return (long) megabytes * ROWS_PER_MEGABYTE / TABLES;
     }
 
     /** Creates the tables on the primary. The standbys may still be replaying when this method returns. */
-    static void fill(LocalCluster cluster) throws SQLException {
+    public static void fill(LocalCluster cluster) throws SQLException {
         fill(cluster, MEGABYTES);
     }
 
-    static void fill(LocalCluster cluster, int megabytes) throws SQLException {
+    public static void fill(LocalCluster cluster, int megabytes) throws SQLException {
         String primary =
                 cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT).primary().orElseThrow();
         fill(cluster.jdbcUrlOf(primary, STATEMENT_TIMEOUT), megabytes);
@@ -60,7 +60,7 @@ final class LargeDatabase {
     }
 
     /** Reads a size from a system property. A mistyped value must not turn into a measurement of the default size. */
-    static int count(String property, int defaultValue) {
+    public static int count(String property, int defaultValue) {
         String value = System.getProperty(property, Integer.toString(defaultValue));
         if (!value.matches("[1-9][0-9]{0,6}")) {
             throw new IllegalArgumentException(

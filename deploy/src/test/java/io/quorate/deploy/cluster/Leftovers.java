@@ -10,7 +10,7 @@ import java.util.Deque;
  * Runs cleanup actions when the JVM exits, including when it is terminated by a signal. The newest action runs first,
  * so that clusters are stopped before the programs that they run are deleted.
  */
-final class Leftovers {
+public final class Leftovers {
     private static final Deque<Runnable> ALL = new ArrayDeque<>();
 
     static {
@@ -19,16 +19,16 @@ final class Leftovers {
 
     private Leftovers() {}
 
-    static synchronized void add(Runnable removal) {
+    public static synchronized void add(Runnable removal) {
         ALL.push(removal);
     }
 
     /** Unregisters a cleanup action that is no longer needed. */
-    static synchronized void unregister(Runnable removal) {
+    public static synchronized void unregister(Runnable removal) {
         ALL.remove(removal);
     }
 
-    static void add(Path folder) {
+    public static void add(Path folder) {
         add(() -> {
             try {
                 LocalCluster.remove(folder);

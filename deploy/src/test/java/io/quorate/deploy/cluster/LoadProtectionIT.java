@@ -14,12 +14,12 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Checks the control groups of real nodes. The overload scenario in containers checks their effect. */
 @ExtendWith(SharedCluster.class)
-class LoadProtectionIT {
+public class LoadProtectionIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final String UNPROTECTED = "the agent is not protected from PostgreSQL's CPU load";
 
     /** Returns whether {@code deploy/local} can create control groups here. */
-    static boolean isAvailable() {
+    public static boolean isAvailable() {
         String script = ". " + LocalCluster.SCRIPTS.resolve("control-group.sh")
                 + " && ((EUID == 0)) && [[ -w $(control_group_parent) ]]";
         return ProgramRun.of(Map.of(), TIMEOUT, List.of("bash", "-c", script)).exitCode() == 0;

@@ -5,9 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A group of client workloads that are stopped together. */
-record Loads(List<InsertLoad> all) implements AutoCloseable {
+public record Loads(List<InsertLoad> all) implements AutoCloseable {
     /** Starts the given number of workloads with the same URL. */
-    static Loads start(String url, int count) throws SQLException {
+    public static Loads start(String url, int count) throws SQLException {
         Loads loads = new Loads(new ArrayList<>());
         for (int i = 0; i < count; i++) {
             loads.all.add(InsertLoad.start(url));
@@ -16,14 +16,14 @@ record Loads(List<InsertLoad> all) implements AutoCloseable {
     }
 
     /** Returns all workloads, preceded by the given one. */
-    List<InsertLoad> with(InsertLoad first) {
+    public List<InsertLoad> with(InsertLoad first) {
         List<InsertLoad> list = new ArrayList<>(List.of(first));
         list.addAll(all);
         return list;
     }
 
     /** Returns the acknowledged rows that were sent after the given {@link System#nanoTime}. */
-    List<Answer> begunAfter(long moment) {
+    public List<Answer> begunAfter(long moment) {
         return all.stream()
                 .flatMap(load -> load.acknowledgements().begunAfter(moment).stream())
                 .toList();

@@ -29,12 +29,12 @@ import org.awaitility.core.ConditionTimeoutException;
  * It is controlled only by the scripts in {@code deploy/local} and observed with clusterctl. Closing it stops all its
  * processes and deletes its files.
  */
-final class LocalCluster implements AutoCloseable {
-    static final Duration STARTUP_TIMEOUT = Duration.ofMinutes(3);
+public final class LocalCluster implements AutoCloseable {
+    public static final Duration STARTUP_TIMEOUT = Duration.ofMinutes(3);
 
     private static final Path MODULE =
             Path.of(System.getProperty("basedir", "")).toAbsolutePath();
-    static final Path SCRIPTS = MODULE.resolve("local");
+    public static final Path SCRIPTS = MODULE.resolve("local");
 
     private static final Duration SCRIPT_TIMEOUT = STARTUP_TIMEOUT.plusSeconds(60);
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
@@ -43,7 +43,7 @@ final class LocalCluster implements AutoCloseable {
     /**
      * The environment variable that selects the PostgreSQL version for the scripts. See deploy/local/fetch-postgresql.
      */
-    static final String POSTGRESQL = "QUORATE_LOCAL_POSTGRESQL";
+    public static final String POSTGRESQL = "QUORATE_LOCAL_POSTGRESQL";
 
     /** The PostgreSQL version requested for this run. An empty value selects the newest installed version. */
     private static final Map<String, String> REQUESTED_VERSION =
@@ -53,7 +53,7 @@ final class LocalCluster implements AutoCloseable {
      * The version for test classes that run on every change against a newer PostgreSQL than Debian's. It falls back to
      * the run's own version if one was requested or if the newer version cannot be fetched.
      */
-    static final String LATER_VERSION = later("18");
+    public static final String LATER_VERSION = later("18");
 
     private static final String ARCHIVE = "QUORATE_LOCAL_ARCHIVE";
     private static final int LOG_LINES = 25;
@@ -68,8 +68,8 @@ final class LocalCluster implements AutoCloseable {
     private final ReusedStatusClient client = new ReusedStatusClient();
     private boolean isClosed;
 
-    final ClusterShape shape;
-    final Path directory;
+    public final ClusterShape shape;
+    public final Path directory;
 
     /** Starts the cluster at the given location, and creates it first if it does not exist. */
     private LocalCluster(
@@ -109,7 +109,7 @@ final class LocalCluster implements AutoCloseable {
     }
 
     /** Starts a copy of a cluster that was created earlier in this run. See {@link ClusterTemplate}. */
-    static LocalCluster up(ClusterShape shape) throws IOException {
+    public static LocalCluster up(ClusterShape shape) throws IOException {
         return ClusterTemplate.like(shape).copy();
     }
 
@@ -118,26 +118,27 @@ final class LocalCluster implements AutoCloseable {
      *
      * @param settings the agent settings, keyed by environment variable name
      */
-    static LocalCluster up(int nodes, Map<String, String> settings) throws IOException {
+    public static LocalCluster up(int nodes, Map<String, String> settings) throws IOException {
         return in(ClusterLocation.singleUse(nodes), ClusterShape.ofData(nodes), settings);
     }
 
-    static LocalCluster in(ClusterLocation location, ClusterShape shape, Map<String, String> settings)
+    public static LocalCluster in(ClusterLocation location, ClusterShape shape, Map<String, String> settings)
             throws IOException {
         return new LocalCluster(UnpackedPrograms.ofThisRun().programs(), shape, Optional.empty(), settings, location);
     }
 
     /** Creates a new cluster, for a topology that no other test class uses. */
-    static LocalCluster create(ClusterShape shape) throws IOException {
+    public static LocalCluster create(ClusterShape shape) throws IOException {
         return in(ClusterLocation.singleUse(shape.nodes()), shape, Map.of());
     }
 
     /** Creates a cluster whose first node adopts the given data directory. The directory outlives the cluster. */
-    static LocalCluster adopting(Path data, int nodes) throws IOException {
+    public static LocalCluster adopting(Path data, int nodes) throws IOException {
         return adopting(data, ClusterShape.ofData(nodes), Map.of());
     }
 
-    static LocalCluster adopting(Path data, ClusterShape shape, Map<String, String> settings) throws IOException {
+    public static LocalCluster adopting(Path data, ClusterShape shape, Map<String, String> settings)
+            throws IOException {
         return new LocalCluster(
                 UnpackedPrograms.ofThisRun().programs(),
                 shape,
@@ -147,7 +148,7 @@ final class LocalCluster implements AutoCloseable {
     }
 
     /** Creates a cluster with the agents of another version. */
-    static LocalCluster createWith(Path programs, int nodes) throws IOException {
+    public static LocalCluster createWith(Path programs, int nodes) throws IOException {
         return new LocalCluster(
                 programs, ClusterShape.ofData(nodes), Optional.empty(), Map.of(), ClusterLocation.singleUse(nodes));
     }
@@ -155,13 +156,13 @@ final class LocalCluster implements AutoCloseable {
     /**
      * Installs the given programs for processes that start from now on. Running processes keep their current programs.
      */
-    void install(Path programs) {
+    public void install(Path programs) {
         environment.put(ARCHIVE, programs.toString());
         succeed("up");
     }
 
     /** Installs the programs of a version whose clusterctl the running agents no longer accept. */
-    void installWithoutClientAccess(Path programs) {
+    public void installWithoutClientAccess(Path programs) {
         environment.put(ARCHIVE, programs.toString());
         assertThat(run("up", "--timeout=1").output()).contains("accepts only TLS connections");
     }
@@ -177,7 +178,7 @@ final class LocalCluster implements AutoCloseable {
     }
 
     /** Returns the directory in which the scripts find the PostgreSQL binaries. */
-    static Path postgresPrograms() {
+    public static Path postgresPrograms() {
         ProgramRun run = ProgramRun.of(
                 REQUESTED_VERSION,
                 SCRIPT_TIMEOUT,
@@ -200,106 +201,106 @@ final class LocalCluster implements AutoCloseable {
     /**
      * Sends SIGTERM to the node's agent. Its supervisor restarts it with the programs that are installed at that time.
      */
-    void restartAgent(String node) throws IOException {
+    public void restartAgent(String node) throws IOException {
         long agent =
                 Long.parseLong(Files.readString(node(node).resolve("agent.pid")).strip());
         assertThat(NodeProcesses.signal("TERM", agent)).isTrue();
     }
 
-    List<String> names() {
+    public List<String> names() {
         return shape.names();
     }
 
     /** Returns the names of all data nodes except the given one. */
-    List<String> dataNamesExcept(String name) {
+    public List<String> dataNamesExcept(String name) {
         return shape.dataNames().stream().filter(each -> !each.equals(name)).toList();
     }
 
-    Path node(String name) {
+    public Path node(String name) {
         return directory.resolve(name);
     }
 
-    Path data(String name) {
+    public Path data(String name) {
         return adopted.filter(data -> name.equals(ADOPTER))
                 .orElseGet(() -> node(name).resolve("data"));
     }
 
-    NodeProcesses processes(String name) {
+    public NodeProcesses processes(String name) {
         return new NodeProcesses(data(name));
     }
 
-    GuardProcesses guards(String name) {
+    public GuardProcesses guards(String name) {
         return new GuardProcesses(node(name).resolve("lease"));
     }
 
-    int postgresPort(String name) {
+    public int postgresPort(String name) {
         return location.portBase() + Integer.parseInt(name.substring(1));
     }
 
     /** Returns the port on which the node's agent serves clusterctl. */
-    int apiPort(String name) {
+    public int apiPort(String name) {
         return postgresPort(name) + 100;
     }
 
     /** Returns the Raft port of the node's agent. */
-    int raftPort(String name) {
+    public int raftPort(String name) {
         return postgresPort(name) + 200;
     }
 
     /** Returns the HTTP port of the node's agent. */
-    int httpPort(String name) {
+    public int httpPort(String name) {
         return postgresPort(name) + 300;
     }
 
     /** Returns a JDBC URL that connects to the writable server. */
-    String jdbcUrl() {
+    public String jdbcUrl() {
         return jdbcUrl;
     }
 
     /** Returns a JDBC URL for the node's server, regardless of its role, with the given socket timeout. */
-    String jdbcUrlOf(String name, Duration timeout) {
+    public String jdbcUrlOf(String name, Duration timeout) {
         return jdbcUrlAt(postgresPort(name), timeout);
     }
 
     /** Returns a JDBC URL for the given local port, with the given socket timeout. */
-    String jdbcUrlAt(int port, Duration timeout) {
+    public String jdbcUrlAt(int port, Duration timeout) {
         return jdbcUrl.replaceFirst("//[^/]*/", "//127.0.0.1:" + port + "/")
                 .replace("targetServerType=primary", "targetServerType=any")
                 .replace(SOCKET_TIMEOUT, "socketTimeout=" + timeout.toSeconds());
     }
 
     /** Returns a probe for the node's server, regardless of its role. The caller must close it. */
-    ServerProbe probe(String name) {
+    public ServerProbe probe(String name) {
         return new ServerProbe(jdbcUrlOf(name, PROBE_TIMEOUT));
     }
 
     /** Detaches the adopted data directory with the packaged agent, as its owner would after {@code down}. */
-    ProgramRun detachData() {
+    public ProgramRun detachData() {
         return detachData(ADOPTER);
     }
 
-    ProgramRun detachData(String name) {
+    public ProgramRun detachData(String name) {
         return runAgent(ServerAccount.command(agentCommand(name, "detach-data")));
     }
 
     /** Stops the whole node with {@code quorate-agent stop}, as the user that runs the tests, even if that is root. */
-    ProgramRun stop(String name) {
+    public ProgramRun stop(String name) {
         return runAgent(agentCommand(name, "stop"));
     }
 
     /** Runs {@code quorate-agent check} with the node's configuration file. */
-    ProgramRun check(String name) {
+    public ProgramRun check(String name) {
         return runAgent(agentCommand(name, "check"));
     }
 
     /** Runs {@code quorate-agent restore} with the configuration file of a stopped node. */
-    ProgramRun restoreData(String name, String... options) {
+    public ProgramRun restoreData(String name, String... options) {
         return runAgent(Stream.concat(agentCommand(name, "restore").stream(), Stream.of(options))
                 .toList());
     }
 
     /** Runs a command of {@code quorate-agent} with any configuration file, or with none and PostgreSQL in PATH. */
-    ProgramRun agent(Path config, String command, String... options) {
+    public ProgramRun agent(Path config, String command, String... options) {
         String agent = directory.resolve("dist/bin/quorate-agent").toString();
         List<String> line = new ArrayList<>(List.of(agent, command, "--config", config.toString()));
         line.addAll(List.of(options));
@@ -310,7 +311,7 @@ final class LocalCluster implements AutoCloseable {
     }
 
     /** Runs {@code quorate-agent access} on a node, and returns the new client certificate file. */
-    Path issueCertificate(String name, String user, String... options) {
+    public Path issueCertificate(String name, String user, String... options) {
         Path file = node(name).resolve(user + "-" + System.nanoTime() + ".pem");
         List<String> command = new ArrayList<>(agentCommand(name, "access"));
         command.addAll(List.of(user, "--file", file.toString()));
@@ -323,7 +324,7 @@ final class LocalCluster implements AutoCloseable {
     }
 
     /** Runs {@code quorate-agent hold-format} for the node. */
-    String holdFormat(String name, String... options) {
+    public String holdFormat(String name, String... options) {
         return runAgent(Stream.concat(agentCommand(name, "hold-format").stream(), Stream.of(options))
                         .toList())
                 .checkedOutput();
@@ -341,18 +342,18 @@ final class LocalCluster implements AutoCloseable {
     }
 
     /** Runs a script from {@code deploy/local} without checking its exit code. */
-    ProgramRun run(String script, String... arguments) {
+    public ProgramRun run(String script, String... arguments) {
         return run(SCRIPT_TIMEOUT.plus(STARTUP_TIMEOUT), script, arguments);
     }
 
-    ProgramRun run(Duration limit, String script, String... arguments) {
+    public ProgramRun run(Duration limit, String script, String... arguments) {
         List<String> command = new ArrayList<>(List.of(SCRIPTS.resolve(script).toString()));
         command.addAll(List.of(arguments));
         return ProgramRun.of(environment, limit, command);
     }
 
     /** Starts a script from {@code deploy/local} in the background, with both output streams combined. */
-    Process begin(String script, List<String> arguments) throws IOException {
+    public Process begin(String script, List<String> arguments) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(SCRIPTS.resolve(script).toString());
         builder.command().addAll(arguments);
         builder.environment().keySet().retainAll(List.of("PATH"));
@@ -362,7 +363,7 @@ final class LocalCluster implements AutoCloseable {
                 .start();
     }
 
-    ProgramRun succeed(String script, String... arguments) {
+    public ProgramRun succeed(String script, String... arguments) {
         ProgramRun run = run(script, arguments);
         if (run.exitCode() != 0) {
             throw new AssertionError(script + " " + List.of(arguments) + ": " + run.output());
@@ -371,16 +372,16 @@ final class LocalCluster implements AutoCloseable {
     }
 
     /** Runs SQL as the superuser in the application's database on the primary, and returns the rows. */
-    String queryPrimary(String sql) {
+    public String queryPrimary(String sql) {
         return run("psql", "PRIMARY", "-XAtc", sql).checkedOutput();
     }
 
-    void crash(String name, String part) {
+    public void crash(String name, String part) {
         succeed("crash", name, part);
     }
 
     /** Kills only the postmaster, as the OOM killer would. */
-    void killPostmaster(String name) {
+    public void killPostmaster(String name) {
         try {
             String pid =
                     Files.readAllLines(data(name).resolve("postmaster.pid")).get(0);
@@ -392,27 +393,27 @@ final class LocalCluster implements AutoCloseable {
     }
 
     /** Sends SIGKILL to all processes of the given nodes at about the same time. */
-    void crashHosts(List<String> names) {
+    public void crashHosts(List<String> names) {
         names.parallelStream().forEach(name -> crash(name, "host"));
     }
 
-    void start(String name) {
+    public void start(String name) {
         succeed("start", name);
     }
 
-    ClusterStatus status() {
+    public ClusterStatus status() {
         return new ClusterStatus(client.status(endpoints(), InProcessClusterctl.access(directory)));
     }
 
     /** Returns the status that the given node's agent reports, regardless of which node is the leader. */
-    ClusterStatus statusSeenFrom(String name) {
+    public ClusterStatus statusSeenFrom(String name) {
         return new ClusterStatus(
                 InProcessClusterctl.run(directory, "127.0.0.1:" + apiPort(name), "-o", "json", "status")
                         .json());
     }
 
     /** Returns the history, which has one entry for each promotion. */
-    JsonNode history() {
+    public JsonNode history() {
         return json("history");
     }
 
@@ -437,7 +438,7 @@ final class LocalCluster implements AutoCloseable {
     }
 
     /** Waits until the status satisfies the condition, and returns that status. */
-    ClusterStatus await(String what, Duration deadline, Predicate<ClusterStatus> condition) {
+    public ClusterStatus await(String what, Duration deadline, Predicate<ClusterStatus> condition) {
         List<ClusterStatus> last = new ArrayList<>(List.of(ClusterStatus.NONE));
         awaitThat(what, deadline, () -> {
             last.set(0, status());
@@ -447,7 +448,7 @@ final class LocalCluster implements AutoCloseable {
     }
 
     /** Returns true if the status satisfies the condition within the given time. A timeout is not a failure. */
-    boolean isWithin(Duration time, Predicate<ClusterStatus> condition) {
+    public boolean isWithin(Duration time, Predicate<ClusterStatus> condition) {
         try {
             Awaitility.await().atMost(time).pollInterval(Waiting.POLL).until(() -> condition.test(status()));
             return true;
@@ -457,17 +458,17 @@ final class LocalCluster implements AutoCloseable {
     }
 
     /** Waits until the condition holds. On timeout, the failure message describes the cluster. */
-    void awaitThat(String what, Duration deadline, Callable<Boolean> condition) {
+    public void awaitThat(String what, Duration deadline, Callable<Boolean> condition) {
         Waiting.until(what, deadline, condition, this::describe);
     }
 
-    ClusterStatus awaitHealthy(Duration deadline) {
+    public ClusterStatus awaitHealthy(Duration deadline) {
         int standbys = shape.dataNames().size() - 1;
         return await("one primary and " + standbys + " streaming standbys", deadline, now -> now.isHealthy(standbys));
     }
 
     /** Repairs the faults that a test left behind by resuming frozen processes and starting stopped nodes. */
-    void repair() {
+    public void repair() {
         for (String name : names()) {
             run("thaw", name);
             run("start", name);
@@ -475,7 +476,7 @@ final class LocalCluster implements AutoCloseable {
     }
 
     /** Returns the status and the last lines of every log, for use in a failure message. */
-    String describe() {
+    public String describe() {
         StringBuilder text = new StringBuilder(run("clusterctl", "status").output());
         for (String name : names()) {
             text.append(end(node(name).resolve("log/agent.log")));
@@ -485,7 +486,7 @@ final class LocalCluster implements AutoCloseable {
     }
 
     /** Returns the last lines of a log file, preceded by a title. */
-    static String end(Path log) {
+    public static String end(Path log) {
         String title = "== end of " + log + "\n";
         try {
             List<String> lines = Files.readAllLines(log);
@@ -525,7 +526,7 @@ final class LocalCluster implements AutoCloseable {
     }
 
     /** Deletes a path recursively. Does nothing if the path does not exist. */
-    static void remove(Path path) throws IOException {
+    public static void remove(Path path) throws IOException {
         if (!Files.exists(path)) {
             return;
         }

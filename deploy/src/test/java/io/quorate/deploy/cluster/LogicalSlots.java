@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.Map;
 
 /** The logical replication slots of a cluster, as {@code clusterctl} reports them. */
-record LogicalSlots(LocalCluster cluster) {
-    static final int SWITCHOVERS = Integer.getInteger("logical.switchovers", 20);
+public record LogicalSlots(LocalCluster cluster) {
+    public static final int SWITCHOVERS = Integer.getInteger("logical.switchovers", 20);
 
     /** Returns true if the servers run PostgreSQL 17 or later. */
-    static boolean hasFailoverSlots() {
+    public static boolean hasFailoverSlots() {
         String postgres = LocalCluster.postgresPrograms().resolve("postgres").toString();
         String version = ProgramRun.of(Map.of(), Subscriber.TIMEOUT, List.of(postgres, "--version"))
                 .checkedOutput();
@@ -17,7 +17,7 @@ record LogicalSlots(LocalCluster cluster) {
     }
 
     /** Waits until {@code slot list} reports the given state for all the given slots. */
-    void await(String state, String... names) {
+    public void await(String state, String... names) {
         Waiting.until(
                 List.of(names) + " are " + state,
                 Subscriber.TIMEOUT,
@@ -26,7 +26,7 @@ record LogicalSlots(LocalCluster cluster) {
     }
 
     /** Returns the names of the slots that {@code slot list} currently reports in the given state. */
-    List<String> namesIn(String state) {
+    public List<String> namesIn(String state) {
         return list().json()
                 .path("slots")
                 .valueStream()
@@ -40,7 +40,7 @@ record LogicalSlots(LocalCluster cluster) {
     }
 
     /** Runs switchovers without a break, so that only the command itself can wait for the copies of the slots. */
-    void switchOver(int count) {
+    public void switchOver(int count) {
         for (int number = 1; number <= count; number++) {
             long start = System.nanoTime();
             cluster.succeed("clusterctl", "switchover", "--yes");

@@ -10,16 +10,16 @@ import java.util.List;
 import java.util.Map;
 
 /** The command lines in the {@code sh} blocks of a page of the manual, by section. Continued lines are joined. Each section can be taken once. */
-final class ManualPage {
+public final class ManualPage {
     private final String name;
     private final Map<String, List<String>> sections = new LinkedHashMap<>();
 
-    ManualPage(String name) throws IOException {
+    public ManualPage(String name) throws IOException {
         this(name, "sh");
     }
 
     /** Reads the blocks of the given language instead. */
-    ManualPage(String name, String language) throws IOException {
+    public ManualPage(String name, String language) throws IOException {
         this.name = name;
         String text = Files.readString(LocalCluster.SCRIPTS.resolveSibling("docs/" + name));
         String heading = "";
@@ -37,12 +37,12 @@ final class ManualPage {
     }
 
     /** Returns the headings of the sections that were not taken yet, in the order of the page. */
-    List<String> headings() {
+    public List<String> headings() {
         return List.copyOf(sections.keySet());
     }
 
     /** Returns the commands under a heading, and fails if there are none. */
-    List<String> take(String heading) {
+    public List<String> take(String heading) {
         assertThat(sections).as("the remaining sections of " + name).containsKey(heading);
         List<String> commands = sections.getOrDefault(heading, List.of());
         sections.remove(heading);
@@ -50,7 +50,7 @@ final class ManualPage {
     }
 
     /** Returns the commands of all sections that were not taken yet, in the order of the page. */
-    List<String> takeRest() {
+    public List<String> takeRest() {
         assertThat(sections).as("the remaining sections of " + name).isNotEmpty();
         return List.copyOf(sections.keySet()).stream()
                 .flatMap(heading -> take(heading).stream())
@@ -58,7 +58,7 @@ final class ManualPage {
     }
 
     /** Fails if the page has commands that the test has not taken. */
-    void assertAllTaken() {
+    public void assertAllTaken() {
         assertThat(sections).as("the untested sections of " + name).isEmpty();
     }
 }

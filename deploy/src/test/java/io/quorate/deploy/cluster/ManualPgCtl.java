@@ -15,11 +15,11 @@ import org.awaitility.Awaitility;
  * @param port the port on which a manually started server listens
  * @param folder the directory for the log and the socket of that server
  */
-record ManualPgCtl(Path programs, Path data, int port, Path folder) {
+public record ManualPgCtl(Path programs, Path data, int port, Path folder) {
     private static final Duration DEADLINE = Duration.ofSeconds(60);
     private static final String SECONDS = "20";
 
-    static ManualPgCtl on(LocalCluster cluster, String name) {
+    public static ManualPgCtl on(LocalCluster cluster, String name) {
         return new ManualPgCtl(
                 LocalCluster.postgresPrograms(),
                 cluster.data(name),
@@ -28,7 +28,7 @@ record ManualPgCtl(Path programs, Path data, int port, Path folder) {
     }
 
     /** Starts the server. The stderr of the result contains the server log. */
-    ProgramRun start() throws IOException {
+    public ProgramRun start() throws IOException {
         awaitReaped();
         Path log = folder.resolve("by-hand.log");
         String options = "-p " + port + " -c listen_addresses=127.0.0.1 -k " + folder;
@@ -36,11 +36,11 @@ record ManualPgCtl(Path programs, Path data, int port, Path folder) {
         return new ProgramRun(run.exitCode(), run.stdout() + run.stderr(), Files.readString(log));
     }
 
-    ProgramRun promote() {
+    public ProgramRun promote() {
         return pgCtl("promote", "-t", SECONDS);
     }
 
-    ProgramRun stop() {
+    public ProgramRun stop() {
         return pgCtl("stop", "-m", "fast", "-t", SECONDS);
     }
 
@@ -63,7 +63,7 @@ record ManualPgCtl(Path programs, Path data, int port, Path folder) {
     }
 
     /** Runs a PostgreSQL program as the server user. */
-    ProgramRun run(Map<String, String> environment, String program, List<String> arguments) {
+    public ProgramRun run(Map<String, String> environment, String program, List<String> arguments) {
         List<String> command = new ArrayList<>(List.of(programs.resolve(program).toString()));
         command.addAll(arguments);
         return ProgramRun.of(environment, DEADLINE, ServerAccount.command(command));

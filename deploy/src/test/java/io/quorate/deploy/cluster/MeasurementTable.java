@@ -4,18 +4,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A human-readable table of the measurements of a run, with one line per fault. */
-final class MeasurementTable {
+public final class MeasurementTable {
     private static final String ROW = "%-74s %8s %10s %7s %7s %8s  %s%n";
 
     // Guarded by this.
     private final List<FaultMeasurement> figures = new ArrayList<>();
 
-    synchronized void add(FaultMeasurement figure) {
+    public synchronized void add(FaultMeasurement figure) {
         figures.add(figure);
     }
 
     /** Returns a heading and one line per measurement, or an empty string if there are none. */
-    synchronized String text() {
+    public synchronized String text() {
         if (figures.isEmpty()) {
             return "";
         }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /** Adds, replaces and removes nodes while an application writes. */
 @Tag("slow")
-class MembershipIT {
+public class MembershipIT {
     private static final int MAX_NODES = 6;
     private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(2);
 
@@ -82,7 +82,7 @@ class MembershipIT {
      * Removes a node and waits until it is no longer a Raft voter. Until then, the failure of one more node could cost
      * the majority.
      */
-    static void leave(LocalCluster cluster, String node) {
+    public static void leave(LocalCluster cluster, String node) {
         List<AgentLog> logs = IntStream.rangeClosed(1, MAX_NODES)
                 .mapToObj(number -> AgentLog.of(cluster.node("n" + number)))
                 .toList();

@@ -24,12 +24,12 @@ import org.awaitility.core.ConditionTimeoutException;
  * {@link NodeNetwork}). The directories have the layout of {@code deploy/local/up}, whose supervisor runs the agents.
  * Closing the cluster stops all its processes and deletes its files.
  */
-final class NetworkedCluster implements AutoCloseable {
+public final class NetworkedCluster implements AutoCloseable {
     /** The URL of the status page, as seen from a node's host. */
-    static final String PAGE = "http://127.0.0.1:8008/ui";
+    public static final String PAGE = "http://127.0.0.1:8008/ui";
 
-    static final List<String> NAMES = ClusterShape.ofData(3).names();
-    static final int POSTGRES = 5432;
+    public static final List<String> NAMES = ClusterShape.ofData(3).names();
+    public static final int POSTGRES = 5432;
     private static final int RAFT = 7400;
     private static final int API = 7401;
     private static final Duration COMMAND = Duration.ofSeconds(60);
@@ -44,8 +44,8 @@ final class NetworkedCluster implements AutoCloseable {
     private final Path binaries = LocalCluster.postgresPrograms();
     private final Runnable onExit = this::removeOnExit;
 
-    final NodeNetwork network;
-    final String password;
+    public final NodeNetwork network;
+    public final String password;
 
     private NetworkedCluster(
             UnpackedPrograms programs, NodeNetwork network, ClusterShape shape, Map<String, String> sites)
@@ -64,7 +64,7 @@ final class NetworkedCluster implements AutoCloseable {
         Leftovers.add(onExit);
     }
 
-    static NetworkedCluster up() throws IOException {
+    public static NetworkedCluster up() throws IOException {
         return up(false);
     }
 
@@ -73,18 +73,18 @@ final class NetworkedCluster implements AutoCloseable {
      *
      * @param isEager true to create the cluster with eager failover
      */
-    static NetworkedCluster up(boolean isEager) throws IOException {
+    public static NetworkedCluster up(boolean isEager) throws IOException {
         return up(new ClusterShape(NAMES.size(), false, Map.of(), isEager), Map.of(), 0, 0);
     }
 
     /** Creates and starts a cluster with the given site for each node. See {@link NodeNetwork#divide} for the times. */
-    static NetworkedCluster up(ClusterShape shape, Map<String, String> sites, int roundTrip, int jitter)
+    public static NetworkedCluster up(ClusterShape shape, Map<String, String> sites, int roundTrip, int jitter)
             throws IOException {
         return up(shape, sites, roundTrip, jitter, Optional.empty());
     }
 
     /** Creates and starts a cluster that supports {@link NodeNetwork#delayFlushes}. */
-    static NetworkedCluster up(ClusterShape shape, SlowFlushes flushes) throws IOException {
+    public static NetworkedCluster up(ClusterShape shape, SlowFlushes flushes) throws IOException {
         return up(shape, Map.of(), 0, 0, Optional.of(flushes));
     }
 
@@ -106,29 +106,29 @@ final class NetworkedCluster implements AutoCloseable {
     }
 
     /** Returns a JDBC URL that connects clients on this machine to the writable server. */
-    String jdbcUrl() {
+    public String jdbcUrl() {
         return url(shape.dataNames()) + "&targetServerType=primary&socketTimeout=3";
     }
 
     /** Returns a JDBC URL for the node's server, regardless of its role, with the given socket timeout. */
-    String jdbcUrlOf(String name, Duration timeout) {
+    public String jdbcUrlOf(String name, Duration timeout) {
         return url(List.of(name)) + "&socketTimeout=" + timeout.toSeconds();
     }
 
     /** Returns a probe for the node's server, regardless of its role. The caller must close it. */
-    ServerProbe probe(String name) {
+    public ServerProbe probe(String name) {
         return new ServerProbe(jdbcUrlOf(name, PROBE));
     }
 
-    List<String> namesExcept(String name) {
+    public List<String> namesExcept(String name) {
         return shape.names().stream().filter(each -> !each.equals(name)).toList();
     }
 
-    ClusterStatus status() {
+    public ClusterStatus status() {
         return new ClusterStatus(clusterctl("-o", "json", "status").json());
     }
 
-    ClusterStatus awaitHealthy() {
+    public ClusterStatus awaitHealthy() {
         if (!sites.isEmpty()) {
             awaitThat("the cluster responds", LocalCluster.STARTUP_TIMEOUT, () -> status().isQuorum());
             ask("wait", "--for", "healthy", "--timeout", "3min");
@@ -141,7 +141,7 @@ final class NetworkedCluster implements AutoCloseable {
     }
 
     /** Waits until the status satisfies the condition, and returns that status. */
-    ClusterStatus await(String what, Duration deadline, Predicate<ClusterStatus> condition) {
+    public ClusterStatus await(String what, Duration deadline, Predicate<ClusterStatus> condition) {
         List<ClusterStatus> last = new ArrayList<>();
         awaitThat(what, deadline, () -> {
             last.add(0, status());
@@ -151,12 +151,12 @@ final class NetworkedCluster implements AutoCloseable {
     }
 
     /** Waits until the condition holds. On timeout, the failure message describes the cluster. */
-    void awaitThat(String what, Duration deadline, Callable<Boolean> condition) {
+    public void awaitThat(String what, Duration deadline, Callable<Boolean> condition) {
         Waiting.until(what, deadline, condition, this::describe);
     }
 
     /** Returns the status and the last lines of every log, for use in a failure message. */
-    String describe() {
+    public String describe() {
         StringBuilder text = new StringBuilder(clusterctl("status").output());
         for (String name : shape.names()) {
             text.append(LocalCluster.end(node(name).resolve("log/agent.log")));
@@ -207,7 +207,7 @@ final class NetworkedCluster implements AutoCloseable {
      * Starts the node's supervisor in its own session, so that a signal that terminates this JVM does not stop it
      * prematurely.
      */
-    void start(String name) {
+    public void start(String name) {
         List<String> supervisor = ServerAccount.command(List.of(
                 home.directory().resolve("supervise").toString(), node(name).toString()));
         List<String> command = new ArrayList<>(List.of("setsid", "--fork"));
@@ -227,7 +227,7 @@ final class NetworkedCluster implements AutoCloseable {
     }
 
     /** Runs clusterctl in this process, and returns its output. */
-    String ask(String... arguments) {
+    public String ask(String... arguments) {
         ProgramRun run = clusterctl(arguments);
         if (run.exitCode() != 0) {
             throw new AssertionError(run.output() + describe());
@@ -236,12 +236,12 @@ final class NetworkedCluster implements AutoCloseable {
     }
 
     /** Returns the connection string that the manual recommends for the driver, without a password. */
-    String uri(String driver) {
+    public String uri(String driver) {
         return ask("uri", "--driver", driver, "--user", "app", "--database", "app");
     }
 
     /** Makes the first host of the connection strings the primary of a healthy cluster. */
-    String awaitFirstAsPrimary() {
+    public String awaitFirstAsPrimary() {
         String first = shape.names().get(0);
         if (!awaitHealthy().primary().orElseThrow().equals(first)) {
             ask("switchover", "--yes", "--to", first);
@@ -250,7 +250,7 @@ final class NetworkedCluster implements AutoCloseable {
         return first;
     }
 
-    void awaitSuccessorOf(String node) {
+    public void awaitSuccessorOf(String node) {
         await(
                 "another primary than " + node,
                 LocalCluster.STARTUP_TIMEOUT,
@@ -266,7 +266,7 @@ final class NetworkedCluster implements AutoCloseable {
     }
 
     /** Runs a command line on a node as its server's user, with the packaged programs. Returns the output. */
-    String shell(String name, String line) {
+    public String shell(String name, String line) {
         Map<String, String> environment = Map.of(
                 "PG_CLUSTER_CONF_ROOT",
                 "/nonexistent",
@@ -289,11 +289,11 @@ final class NetworkedCluster implements AutoCloseable {
     }
 
     /** Runs a statement as the superuser in the database app. */
-    String sql(String name, String statement) {
+    public String sql(String name, String statement) {
         return shell(name, "psql -XAt -v ON_ERROR_STOP=1 app <<'END'\n" + statement + "\nEND");
     }
 
-    long agent(String name) {
+    public long agent(String name) {
         try {
             return Long.parseLong(
                     Files.readString(node(name).resolve("agent.pid")).strip());
@@ -303,19 +303,19 @@ final class NetworkedCluster implements AutoCloseable {
     }
 
     /** Restarts the agent as a service manager does, and waits until the new one runs. */
-    void restartAgent(String name) throws IOException {
+    public void restartAgent(String name) throws IOException {
         AgentLog log = AgentLog.of(node(name));
         NodeProcesses.signal("TERM", agent(name));
         awaitThat("the agent of " + name + " runs", Incident.STREAMS, log::isRunning);
     }
 
-    void killPostmaster(String name) {
+    public void killPostmaster(String name) {
         ProcessHandle.of(new NodeProcesses(data(name)).postmaster())
                 .orElseThrow()
                 .destroyForcibly();
     }
 
-    ProgramRun clusterctl(String... arguments) {
+    public ProgramRun clusterctl(String... arguments) {
         return InProcessClusterctl.run(home.directory(), addresses(shape.names(), API), arguments);
     }
 
@@ -331,7 +331,7 @@ final class NetworkedCluster implements AutoCloseable {
         return network.address(name) + ":" + port;
     }
 
-    Path node(String name) {
+    public Path node(String name) {
         return home.directory().resolve(name);
     }
 
@@ -360,7 +360,7 @@ final class NetworkedCluster implements AutoCloseable {
     }
 
     /** Stops the node. Its server gets time to shut down, because a killed server leaks shared memory. */
-    void stop(String name) {
+    public void stop(String name) {
         NodeProcesses processes = new NodeProcesses(data(name));
         List<Long> servers = processes.postgres();
         network.pids(name).stream()

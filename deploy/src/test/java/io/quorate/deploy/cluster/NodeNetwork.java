@@ -21,7 +21,7 @@ import org.awaitility.Awaitility;
  * packets are dropped silently and no connection is reset. All names are unique, so leftovers of a killed run do not
  * interfere. Requires root.
  */
-final class NodeNetwork implements AutoCloseable {
+public final class NodeNetwork implements AutoCloseable {
     private static final Duration COMMAND = Duration.ofSeconds(20);
     /** This range is reserved for network benchmarks (RFC 2544), so it does not conflict with real addresses. */
     private static final String RANGE = "198.19.";
@@ -57,7 +57,7 @@ final class NodeNetwork implements AutoCloseable {
     }
 
     /** Returns the reason why network namespaces cannot be used here, or empty if they can. */
-    static Optional<String> obstacle() {
+    public static Optional<String> obstacle() {
         if (!ServerAccount.isRoot()) {
             return Optional.of("creating network namespaces requires root");
         }
@@ -69,7 +69,7 @@ final class NodeNetwork implements AutoCloseable {
                 : Optional.of("could not create a network namespace: " + probe.output());
     }
 
-    static NodeNetwork of(List<String> nodes) {
+    public static NodeNetwork of(List<String> nodes) {
         return of(nodes, false);
     }
 
@@ -85,7 +85,7 @@ final class NodeNetwork implements AutoCloseable {
         }
     }
 
-    String address(String node) {
+    public String address(String node) {
         return subnet + number(node);
     }
 
@@ -110,7 +110,7 @@ final class NodeNetwork implements AutoCloseable {
     }
 
     /** Wraps a command so that it runs as root on the given node's host. */
-    List<String> on(String node, List<String> command) {
+    public List<String> on(String node, List<String> command) {
         List<String> whole = new ArrayList<>(List.of("ip", "netns", "exec", namespace(node)));
         flushes.ifPresent(library -> whole.addAll(library.commandPrefix(address(node))));
         whole.addAll(command);
@@ -118,33 +118,33 @@ final class NodeNetwork implements AutoCloseable {
     }
 
     /** Preloads the library into all programs that start from now on, which {@link #delayFlushes} requires. */
-    NodeNetwork preload(SlowFlushes library) {
+    public NodeNetwork preload(SlowFlushes library) {
         flushes = Optional.of(library);
         return this;
     }
 
-    void delayFlushes(String node, Duration delay) throws IOException {
+    public void delayFlushes(String node, Duration delay) throws IOException {
         flushes.orElseThrow().delay(address(node), delay);
     }
 
     /** Partitions a node from all other hosts. The node's own processes can still reach each other. */
-    void partition(String node) {
+    public void partition(String node) {
         ip("-n", namespace(SWITCH), "link", "set", node, DETACHED);
     }
 
     /** Partitions two nodes from each other. All other hosts can still reach both. */
-    void partitionBetween(String one, String other) {
+    public void partitionBetween(String one, String other) {
         isolate(one, "on");
         isolate(other, "on");
     }
 
     /** Takes the node's link down, as the loss of its host does. Nothing that it sends afterwards closes a connection. */
-    void unplug(String node) {
+    public void unplug(String node) {
         ip("-n", namespace(SWITCH), "link", "set", node, "down");
     }
 
     /** Partitions a node from the other nodes, but not from this machine, by giving them wrong hardware addresses. */
-    void partitionFromNodes(String node) {
+    public void partitionFromNodes(String node) {
         for (String other : nodes) {
             if (!other.equals(node)) {
                 ip("-n", namespace(node), "neigh", "replace", address(other), "lladdr", UNUSED_MAC, "dev", "eth0");
@@ -154,7 +154,7 @@ final class NodeNetwork implements AutoCloseable {
     }
 
     /** Makes the node's connections to a port of other hosts fail, or lets them succeed again. */
-    void blockPort(String node, int port, boolean isBlocked) {
+    public void blockPort(String node, int port, boolean isBlocked) {
         ip(
                 "-n",
                 namespace(node),
@@ -168,12 +168,12 @@ final class NodeNetwork implements AutoCloseable {
     }
 
     /** Runs iptables on the node's host. The arguments are separated by spaces. */
-    void iptables(String node, String arguments) {
+    public void iptables(String node, String arguments) {
         run(on(node, List.of(("iptables -w " + arguments).split(" ", -1)))).checkedOutput();
     }
 
     /** Returns an address of the subnet that no host has. */
-    String spareAddress() {
+    public String spareAddress() {
         return subnet + (OWN_HOST + 1);
     }
 
@@ -211,14 +211,14 @@ final class NodeNetwork implements AutoCloseable {
     }
 
     /** Returns how many bytes the site has received from outside. */
-    long bytesInto(String site) {
+    public long bytesInto(String site) {
         return Long.parseLong(run(on(SWITCH, List.of("cat", "/sys/class/net/" + site + "/statistics/tx_bytes")))
                 .checkedOutput()
                 .strip());
     }
 
     /** Heals all partitions. It is safe to call this method if there are none. */
-    void heal() {
+    public void heal() {
         new TreeSet<>(sites.values()).forEach(site -> isolate(site, "off"));
         for (String node : nodes) {
             ip(
@@ -284,7 +284,7 @@ final class NodeNetwork implements AutoCloseable {
     }
 
     /** Returns the PIDs of all processes on the node's host, or an empty list if the host does not exist. */
-    List<Long> pids(String node) {
+    public List<Long> pids(String node) {
         return tryIp("netns", "pids", namespace(node))
                 .stdout()
                 .lines()

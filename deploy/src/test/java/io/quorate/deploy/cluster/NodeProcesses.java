@@ -14,19 +14,19 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /** Finds the PostgreSQL processes of one node by reading proc(5), without connecting to the server or the agent. */
-record NodeProcesses(Path data) {
+public record NodeProcesses(Path data) {
     /** Returns all PostgreSQL processes that run in the data directory, including backends. */
-    List<Long> postgres() {
+    public List<Long> postgres() {
         return matching(this::isPostgres);
     }
 
     /** Returns the WAL receiver, or empty if the node is not streaming. */
-    Optional<Long> walReceiver() {
+    public Optional<Long> walReceiver() {
         return titled("walreceiver");
     }
 
     /** Returns the checkpointer, without which neither a checkpoint nor a clean shutdown can complete. */
-    long checkpointer() {
+    public long checkpointer() {
         return titled("checkpointer").orElseThrow();
     }
 
@@ -36,12 +36,12 @@ record NodeProcesses(Path data) {
     }
 
     /** Sends a signal, named without the SIG prefix. Returns false if the process does not exist. */
-    static boolean signal(String signal, long pid) {
+    public static boolean signal(String signal, long pid) {
         List<String> command = List.of("sh", "-c", "kill -s " + signal + " " + pid);
         return ProgramRun.of(Map.of(), Duration.ofSeconds(30), command).exitCode() == 0;
     }
 
-    static List<Long> matching(Predicate<Path> condition) {
+    public static List<Long> matching(Predicate<Path> condition) {
         List<Long> pids = new ArrayList<>();
         try (DirectoryStream<Path> processes = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {
             for (Path process : processes) {
@@ -56,7 +56,7 @@ record NodeProcesses(Path data) {
     }
 
     /** Returns the PID from the first line of postmaster.pid. */
-    long postmaster() {
+    public long postmaster() {
         try {
             return Long.parseLong(
                     Files.readAllLines(data.resolve("postmaster.pid")).get(0).strip());
@@ -78,11 +78,11 @@ record NodeProcesses(Path data) {
         }
     }
 
-    static String commandLine(long pid) {
+    public static String commandLine(long pid) {
         return commandLine(Path.of("/proc", Long.toString(pid)));
     }
 
-    static String commandLine(Path process) {
+    public static String commandLine(Path process) {
         try {
             return Files.readString(process.resolve("cmdline"), StandardCharsets.ISO_8859_1);
         } catch (IOException e) {

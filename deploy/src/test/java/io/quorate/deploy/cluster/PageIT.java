@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * test.
  */
 @Tag("slow")
-class PageIT {
+public class PageIT {
     private static final String NOTHING_LOST = "No acknowledged write was lost";
 
     @TempDir
@@ -191,7 +191,7 @@ class PageIT {
         return text.replaceAll("[0-9.]+", "");
     }
 
-    static String page(LocalCluster cluster, String node) {
+    public static String page(LocalCluster cluster, String node) {
         return "http://127.0.0.1:" + cluster.httpPort(node) + "/ui";
     }
 }

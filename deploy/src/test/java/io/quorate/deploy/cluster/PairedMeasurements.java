@@ -9,7 +9,7 @@ import java.util.Locale;
  * Paired measurements with and without Quorate's agents. Without them, the servers run alone or under Patroni. They are taken alternately, so that other load on
  * the machine affects both equally.
  */
-final class PairedMeasurements {
+public final class PairedMeasurements {
     private record Pair(double with, double without) {
         double ratio() {
             return with / without;
@@ -18,33 +18,33 @@ final class PairedMeasurements {
 
     private final List<Pair> all = new ArrayList<>();
 
-    void add(double with, double without) {
+    public void add(double with, double without) {
         all.add(new Pair(with, without));
     }
 
-    List<Double> samplesWith() {
+    public List<Double> samplesWith() {
         return all.stream().map(Pair::with).toList();
     }
 
-    List<Double> samplesWithout() {
+    public List<Double> samplesWithout() {
         return all.stream().map(Pair::without).toList();
     }
 
     /** Returns the range and the number of the ratios of single pairs. */
-    DoubleSummaryStatistics pairRatios() {
+    public DoubleSummaryStatistics pairRatios() {
         return all.stream().mapToDouble(Pair::ratio).summaryStatistics();
     }
 
-    double medianWith() {
+    public double medianWith() {
         return median(samplesWith());
     }
 
-    double medianWithout() {
+    public double medianWithout() {
         return median(samplesWithout());
     }
 
     /** Returns the ratio of the two medians. */
-    double ratio() {
+    public double ratio() {
         return medianWith() / medianWithout();
     }
 
@@ -63,7 +63,7 @@ final class PairedMeasurements {
     }
 
     /** Returns the median. For an even number of values, this is the mean of the two middle values. */
-    static double median(List<Double> values) {
+    public static double median(List<Double> values) {
         List<Double> sorted = values.stream().sorted().toList();
         return (sorted.get((sorted.size() - 1) / 2) + sorted.get(sorted.size() / 2)) / 2;
     }

@@ -21,7 +21,7 @@ import java.util.function.DoubleSupplier;
 import java.util.stream.Collectors;
 
 /** Three nodes with Patroni and etcd from Debian 13, each in its own network namespace. Closing the cluster kills them and deletes their files. */
-final class PatroniCluster implements ComparedCluster, AutoCloseable {
+public final class PatroniCluster implements ComparedCluster, AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int HTTP_TIMEOUT_MILLIS = 3000;
 
@@ -57,7 +57,7 @@ final class PatroniCluster implements ComparedCluster, AutoCloseable {
     }
 
     /** Creates a cluster in a network that may have further hosts. Closing the cluster also closes the network. */
-    PatroniCluster(Map<String, String> parameters, NodeNetwork network) throws IOException {
+    public PatroniCluster(Map<String, String> parameters, NodeNetwork network) throws IOException {
         this.network = network;
         Leftovers.add(onExit);
         try {
@@ -232,14 +232,14 @@ final class PatroniCluster implements ComparedCluster, AutoCloseable {
         }
     }
 
-    String patronictl(String... arguments) {
+    public String patronictl(String... arguments) {
         List<String> command = new ArrayList<>(PatroniHost.command(
                 "patronictl", "-c", hosts.get(0).configuration().toString()));
         command.addAll(List.of(arguments));
         return succeed(network.on("n1", ServerAccount.command(command)));
     }
 
-    PatroniHost host(String node) {
+    public PatroniHost host(String node) {
         return hosts.get(NODES.indexOf(node));
     }
 

@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** One node of a {@link PatroniCluster}: Patroni, its PostgreSQL server and a member of etcd. */
-final class PatroniHost {
-    static final String PASSWORD = UUID.randomUUID().toString();
+public final class PatroniHost {
+    public static final String PASSWORD = UUID.randomUUID().toString();
 
     private static final Path DEBIAN = ExternalProgram.fromDebian13("patroni");
     private static final int POSTGRES = 5432;
@@ -82,7 +82,7 @@ final class PatroniHost {
         Files.setOwner(configuration(), Files.getOwner(home));
     }
 
-    Path configuration() {
+    public Path configuration() {
         return home.resolve("patroni.yml");
     }
 
@@ -94,7 +94,7 @@ final class PatroniHost {
         return address(name, REST);
     }
 
-    Path data() {
+    public Path data() {
         return home.resolve("data");
     }
 
@@ -103,7 +103,7 @@ final class PatroniHost {
     }
 
     /** Stops Patroni as its service does, which shuts PostgreSQL down cleanly. */
-    void stopPatroni() {
+    public void stopPatroni() {
         process("patroni").destroy();
         Waiting.until(
                 "Patroni exits on " + name,
@@ -131,7 +131,7 @@ final class PatroniHost {
                         .collect(Collectors.joining(",", "--initial-cluster=", "")));
     }
 
-    void startPatroni() throws IOException {
+    public void startPatroni() throws IOException {
         start("patroni", configuration().toString());
     }
 

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
  * @param uri the connection URI of the cluster
  * @param logs an empty directory for the transaction logs
  */
-record Pgbench(String uri, Path logs) {
+public record Pgbench(String uri, Path logs) {
     private static final Pattern THROUGHPUT = Pattern.compile("(?m)^tps = ([0-9.]+) ");
     private static final Duration GRACE = Duration.ofSeconds(60);
     private static final String SCALE = "10";
@@ -33,12 +33,12 @@ record Pgbench(String uri, Path logs) {
 
     private static final int LAG = 6;
 
-    void fill() {
+    public void fill() {
         run(Duration.ZERO, List.of("-i", "-q", "-s", SCALE));
     }
 
     /** Returns the transactions per second without a rate limit. */
-    double throughput(Duration time) {
+    public double throughput(Duration time) {
         Matcher tps = THROUGHPUT.matcher(run(time, load(time)));
         assertThat(tps.find()).as("pgbench reports its throughput").isTrue();
         return Double.parseDouble(tps.group(1));
@@ -48,7 +48,7 @@ record Pgbench(String uri, Path logs) {
      * Returns the median latency of a transaction, including its COMMIT, in milliseconds at the given number of
      * transactions per second.
      */
-    double medianLatency(Duration time, double rate) throws IOException {
+    public double medianLatency(Duration time, double rate) throws IOException {
         List<String> options = new ArrayList<>(load(time));
         options.addAll(List.of(
                 "--log", "--log-prefix=" + logs.resolve("log"), String.format(Locale.ROOT, "--rate=%.1f", rate)));

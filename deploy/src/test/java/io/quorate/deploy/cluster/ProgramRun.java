@@ -16,18 +16,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** The result of a program that has exited. */
-record ProgramRun(int exitCode, String stdout, String stderr) {
-    static final String DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+public record ProgramRun(int exitCode, String stdout, String stderr) {
+    public static final String DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /** Returns the exit code and both output streams, for use in an assertion message. */
-    String output() {
+    public String output() {
         return "exit code " + exitCode + "\n" + stdout + stderr;
     }
 
     /** Returns the standard output without surrounding white space, or fails if the program did. */
-    String checkedOutput() {
+    public String checkedOutput() {
         if (exitCode != 0) {
             throw new AssertionError(output());
         }
@@ -35,7 +35,7 @@ record ProgramRun(int exitCode, String stdout, String stderr) {
     }
 
     /** Parses the standard output as JSON. Returns a missing node if the output is blank. */
-    JsonNode json() {
+    public JsonNode json() {
         try {
             return stdout.isBlank() ? MissingNode.getInstance() : JSON.readTree(stdout);
         } catch (JsonProcessingException e) {
@@ -47,7 +47,7 @@ record ProgramRun(int exitCode, String stdout, String stderr) {
      * Runs a command with only the given environment variables and a default PATH. Kills the program if it exceeds the
      * deadline.
      */
-    static ProgramRun of(Map<String, String> environment, Duration deadline, List<String> command) {
+    public static ProgramRun of(Map<String, String> environment, Duration deadline, List<String> command) {
         try {
             Path stdout = Files.createTempFile("program", ".out");
             Path stderr = Files.createTempFile("program", ".err");

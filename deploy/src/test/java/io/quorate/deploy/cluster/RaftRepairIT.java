@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Damages the Raft files of real nodes, and checks that every row survives without a clone. */
-class RaftRepairIT {
+public class RaftRepairIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final String REPAIRED = "rejoins under a new Raft identity";
     private static final String WITNESS = "n3";
@@ -139,7 +139,7 @@ class RaftRepairIT {
         }
     }
 
-    static LocalCluster start(ClusterShape shape) throws IOException {
+    public static LocalCluster start(ClusterShape shape) throws IOException {
         LocalCluster cluster = LocalCluster.up(shape);
         cluster.awaitThat(
                 "the cluster uses the latest format",

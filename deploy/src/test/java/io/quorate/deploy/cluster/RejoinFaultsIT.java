@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests on real nodes how a rejoin is avoided, resumed and interrupted. */
 @Tag("slow")
-class RejoinFaultsIT {
+public class RejoinFaultsIT {
     private static final Duration STEP = Duration.ofMinutes(3);
     private static final String REWIND_PID = "state/pg_rewind.pid";
 
@@ -162,7 +162,7 @@ class RejoinFaultsIT {
     }
 
     /** Crashes the primary's host while it has WAL that no standby has received, and waits for the failover. */
-    static void crashWithUnsentWal(LocalCluster cluster, String primary) throws SQLException {
+    public static void crashWithUnsentWal(LocalCluster cluster, String primary) throws SQLException {
         try (ServerProbe probe = cluster.probe(primary)) {
             assertThat(probe.isWritable()).isTrue();
             // Otherwise a standby could reconnect after its timeout and receive the WAL.
@@ -179,7 +179,7 @@ class RejoinFaultsIT {
                 status -> status.primary().filter(node -> !node.equals(primary)).isPresent());
     }
 
-    static void stopProcesses(LocalCluster cluster, String node, String title) {
+    public static void stopProcesses(LocalCluster cluster, String node, String title) {
         cluster.processes(node).postgres().stream()
                 .filter(pid -> NodeProcesses.commandLine(pid).contains(title))
                 .forEach(pid -> NodeProcesses.signal("STOP", pid));

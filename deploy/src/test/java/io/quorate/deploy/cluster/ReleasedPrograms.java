@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Builds the distribution of an earlier version from its commit. The checkout must contain the Git history. */
-final class ReleasedPrograms {
+public final class ReleasedPrograms {
     private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(20);
 
     private static final String ARCHIVE = "quorate.tar.gz";
@@ -22,7 +22,7 @@ final class ReleasedPrograms {
      * Builds the distribution in the given directory and returns the path of its archive.
      * {@code -Dquorate.released.COMMIT=PATH} supplies an archive that was built earlier.
      */
-    static Path build(String commit, Path folder) throws IOException {
+    public static Path build(String commit, Path folder) throws IOException {
         String supplied = System.getProperty("quorate.released." + commit);
         if (supplied != null) {
             return Path.of(supplied);
@@ -34,7 +34,7 @@ final class ReleasedPrograms {
      * Builds the Debian packages and returns their directory. {@code -Dquorate.released.COMMIT.packages=PATH} supplies
      * a directory with packages that were built earlier.
      */
-    static Path buildPackages(String commit, Path folder) throws IOException {
+    public static Path buildPackages(String commit, Path folder) throws IOException {
         String supplied = System.getProperty("quorate.released." + commit + ".packages");
         return supplied != null
                 ? Path.of(supplied)
@@ -72,7 +72,7 @@ final class ReleasedPrograms {
     }
 
     /** Unpacks a distribution archive into the folder, and returns the path of its {@code clusterctl}. */
-    static Path unpackClusterctl(Path archive, Path folder) throws IOException {
+    public static Path unpackClusterctl(Path archive, Path folder) throws IOException {
         Path home = Files.createDirectory(folder.resolve("unpacked"));
         ProgramRun run = ProgramRun.of(
                 Map.of(),

@@ -12,7 +12,7 @@ import java.time.Duration;
  * Blocks WAL replay on a standby: a reader on the standby locks a table that the primary then drops. By default
  * PostgreSQL tolerates the conflict for 30 s (max_standby_streaming_delay). Closing this object disconnects the reader.
  */
-final class ReplayBlock implements AutoCloseable {
+public final class ReplayBlock implements AutoCloseable {
     private static final Duration VISIBLE = Duration.ofSeconds(30);
     private static final String TABLE = "held_by_a_reader";
 
@@ -25,7 +25,7 @@ final class ReplayBlock implements AutoCloseable {
         this.standby = standby;
     }
 
-    static ReplayBlock on(LocalCluster cluster, String standby) throws SQLException {
+    public static ReplayBlock on(LocalCluster cluster, String standby) throws SQLException {
         execute(cluster, "CREATE TABLE " + TABLE + " (id bigint)");
         ServerProbe probe = cluster.probe(standby);
         cluster.awaitThat(
@@ -42,7 +42,7 @@ final class ReplayBlock implements AutoCloseable {
     }
 
     /** Returns the number of bytes that the standby has received but not replayed. */
-    long unreplayedBytes() throws SQLException {
+    public long unreplayedBytes() throws SQLException {
         String bytes =
                 standby.value("SELECT pg_wal_lsn_diff(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())::bigint");
         return Long.parseLong(requireNonNull(bytes));

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.support.ParameterDeclarations;
  * {@code -Dendurance.rounds} rounds, minus those recorded in {@link FinishedRounds}. The round number seeds the random
  * choices, so that a round can be reproduced.
  */
-final class Rounds implements ArgumentsProvider {
+public final class Rounds implements ArgumentsProvider {
     private static final String SETTING = "endurance.rounds";
 
     @Override
@@ -26,14 +26,14 @@ final class Rounds implements ArgumentsProvider {
     }
 
     /** Returns a random number generator that is seeded with the round number. */
-    static Random randomFor(int round) {
+    public static Random randomFor(int round) {
         Random random = new Random(round);
         // Skip the first value, because adjacent seeds produce similar first values.
         random.nextInt();
         return random;
     }
 
-    static Duration randomDuration(Random random, Duration from, Duration to) {
+    public static Duration randomDuration(Random random, Duration from, Duration to) {
         return from.plusMillis(random.nextInt((int) to.minus(from).toMillis()));
     }
 }

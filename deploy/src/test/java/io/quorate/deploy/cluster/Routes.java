@@ -20,19 +20,19 @@ import java.util.stream.Collectors;
  * Sets up the routes from this machine to a cluster as the manual describes them, with PgBouncer and HAProxy of Debian 13. Each
  * method returns the address of its route. Closing stops the programs.
  */
-final class Routes implements AutoCloseable {
-    final Path programs = ExternalProgram.fromDebian13("routes").resolve("bin");
-    final Path folder = Files.createTempDirectory("quorate");
+public final class Routes implements AutoCloseable {
+    public final Path programs = ExternalProgram.fromDebian13("routes").resolve("bin");
+    public final Path folder = Files.createTempDirectory("quorate");
     private final Deque<ExternalProgram> started = new ArrayDeque<>();
     private final Runnable onExit = this::stop;
 
-    Routes() throws IOException {
+    public Routes() throws IOException {
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
         Leftovers.add(folder);
         Leftovers.add(onExit);
     }
 
-    String pgBouncer(NetworkedCluster cluster) throws IOException {
+    public String pgBouncer(NetworkedCluster cluster) throws IOException {
         Path home = ServerAccount.newDirectory(folder);
         Path certificate = home.resolve("pool1.pem");
         int port = FreePorts.next();
@@ -64,13 +64,13 @@ final class Routes implements AutoCloseable {
         return "127.0.0.1:" + port;
     }
 
-    String haproxy(NetworkedCluster cluster) throws IOException {
+    public String haproxy(NetworkedCluster cluster) throws IOException {
         return haproxy(
                 address -> cluster.ask("haproxy", "--primary", address, "--standbys", "127.0.0.1:" + FreePorts.next()));
     }
 
     /** Starts HAProxy with the configuration that the function returns for its address. */
-    String haproxy(UnaryOperator<String> configuration) throws IOException {
+    public String haproxy(UnaryOperator<String> configuration) throws IOException {
         int port = FreePorts.next();
         Path file = Files.writeString(
                 folder.resolve(port + ".cfg"), withoutHaproxyUser(configuration.apply("127.0.0.1:" + port)) + "\n");
@@ -79,14 +79,14 @@ final class Routes implements AutoCloseable {
     }
 
     /** Replaces the account of the package, which may not be installed. Only root can switch to another one. */
-    static String withoutHaproxyUser(String configuration) {
+    public static String withoutHaproxyUser(String configuration) {
         return configuration.replace(
                 "user haproxy\n    group haproxy",
                 "root".equals(System.getProperty("user.name")) ? "uid 65534\n    gid 65534" : "");
     }
 
     /** Starts keepalived on every node with the shipped files, in which only the variables at the top are changed. */
-    String virtualIp(NetworkedCluster cluster) throws IOException {
+    public String virtualIp(NetworkedCluster cluster) throws IOException {
         Path shipped = cluster.programs().resolve("share/keepalived");
         for (String node : NetworkedCluster.NAMES) {
             Path file = Files.writeString(
@@ -112,12 +112,12 @@ final class Routes implements AutoCloseable {
         return cluster.network.spareAddress() + ":" + NetworkedCluster.POSTGRES;
     }
 
-    ExternalProgram start(List<String> command, Map<String, String> environment) throws IOException {
+    public ExternalProgram start(List<String> command, Map<String, String> environment) throws IOException {
         started.push(ExternalProgram.start(command, environment, ServerAccount.newDirectory(folder)));
         return started.element();
     }
 
-    String describe() {
+    public String describe() {
         return started.stream().map(ExternalProgram::describe).collect(Collectors.joining("\n"));
     }
 

@@ -10,7 +10,7 @@ import java.util.List;
  * The operating system user that runs agents and servers. PostgreSQL refuses to run as root, so tests that run as root
  * use {@code postgres}, as {@code deploy/local} does.
  */
-final class ServerAccount {
+public final class ServerAccount {
     private static final String USER_INSTEAD_OF_ROOT = "postgres";
 
     private ServerAccount() {}
@@ -19,12 +19,12 @@ final class ServerAccount {
         return "root".equals(System.getProperty("user.name"));
     }
 
-    static String name() {
+    public static String name() {
         return isRoot() ? USER_INSTEAD_OF_ROOT : System.getProperty("user.name", "");
     }
 
     /** Creates a directory that this user owns. */
-    static Path newDirectory(Path parent) throws IOException {
+    public static Path newDirectory(Path parent) throws IOException {
         Path directory = Files.createTempDirectory(parent, "home");
         Files.setOwner(
                 directory,
@@ -33,7 +33,7 @@ final class ServerAccount {
     }
 
     /** Wraps a command so that it runs as this user. */
-    static List<String> command(List<String> command) {
+    public static List<String> command(List<String> command) {
         if (!isRoot()) {
             return command;
         }

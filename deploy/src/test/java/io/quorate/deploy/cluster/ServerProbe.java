@@ -13,9 +13,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /** A client of one node's PostgreSQL server, regardless of the server's role. This class is not thread-safe. */
-final class ServerProbe implements AutoCloseable {
+public final class ServerProbe implements AutoCloseable {
     /** The ID that {@link #tryInsert} tries to insert. */
-    static final long ROW = -1;
+    public static final long ROW = -1;
 
     /**
      * The delay between connection attempts. The server forks for each attempt, so constant retries would slow down the
@@ -33,12 +33,12 @@ final class ServerProbe implements AutoCloseable {
     private @Nullable Connection connection;
     private long lastAttempt = System.nanoTime() - BETWEEN_ATTEMPTS.toNanos();
 
-    ServerProbe(String url) {
+    public ServerProbe(String url) {
         this(url, "current_setting('quorate.epoch')");
     }
 
     /** Creates a probe with another SQL expression for the number that increases with every promotion. */
-    ServerProbe(String url, String epochExpression) {
+    public ServerProbe(String url, String epochExpression) {
         this.epochExpression = epochExpression;
         this.url = url;
     }
@@ -47,7 +47,7 @@ final class ServerProbe implements AutoCloseable {
      * Returns true if the server responds that it is not in recovery, and false if it is in recovery or does not
      * respond.
      */
-    boolean isWritable() {
+    public boolean isWritable() {
         try (Statement statement = connection().createStatement();
                 ResultSet answer = statement.executeQuery("SELECT NOT pg_is_in_recovery()")) {
             return answer.next() && answer.getBoolean(1);
@@ -68,8 +68,7 @@ final class ServerProbe implements AutoCloseable {
     }
 
     /** Runs a SELECT and returns its single value. */
-    @Nullable
-    String value(String select) throws SQLException {
+    public @Nullable String value(String select) throws SQLException {
         try (Statement statement = connection().createStatement();
                 ResultSet answer = statement.executeQuery(select)) {
             answer.next();
@@ -81,7 +80,7 @@ final class ServerProbe implements AutoCloseable {
     }
 
     /** Returns the values of the table's {@code id} column, retrying until the server accepts connections. */
-    Set<Long> ids(String table) throws SQLException {
+    public Set<Long> ids(String table) throws SQLException {
         long end = System.nanoTime() + ADMISSION.toNanos();
         while (true) {
             try {
@@ -109,7 +108,7 @@ final class ServerProbe implements AutoCloseable {
     }
 
     /** Tries to insert a row and returns the server's error message, or "inserted" if there was no error. */
-    String tryInsert(String table) {
+    public String tryInsert(String table) {
         try (Statement statement = connection().createStatement()) {
             statement.executeUpdate("INSERT INTO " + table + " VALUES (" + ROW + ")");
             return "inserted";

@@ -22,7 +22,8 @@ import org.junit.jupiter.params.provider.ArgumentsSource;
  * test did to it. After the last test the cluster is removed and the measurements are printed. A class that needs
  * different nodes registers {@link #forThisClass its own} extension.
  */
-final class SharedCluster implements AfterEachCallback, AfterAllCallback, ParameterResolver, InvocationInterceptor {
+public final class SharedCluster
+        implements AfterEachCallback, AfterAllCallback, ParameterResolver, InvocationInterceptor {
     private final Optional<ClusterShape> own;
 
     /** Creates the extension for use with {@code ExtendWith}. */
@@ -38,7 +39,7 @@ final class SharedCluster implements AfterEachCallback, AfterAllCallback, Parame
      * Creates an extension for a static field with {@code RegisterExtension}. Its cluster is removed after the class
      * has run.
      */
-    static SharedCluster forThisClass(ClusterShape shape) {
+    public static SharedCluster forThisClass(ClusterShape shape) {
         return new SharedCluster(Optional.of(shape));
     }
 

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Delays {@code fsync} and {@code fdatasync} on a host with a preloaded library. Go programs such as etcd bypass it. Needs gcc. */
-final class SlowFlushes {
+public final class SlowFlushes {
     private static final String SOURCE = """
         #include <stdio.h>
         #include <stdlib.h>
@@ -34,7 +34,7 @@ final class SlowFlushes {
     private final Path library;
 
     /** Compiles the library into a directory that is removed at the end of the test run. */
-    SlowFlushes() throws IOException {
+    public SlowFlushes() throws IOException {
         directory = ServerAccount.newDirectory(UnpackedPrograms.ofThisRun().programs());
         library = directory.resolve("flush.so");
         Path source = Files.writeString(directory.resolve("flush.c"), SOURCE);

@@ -11,22 +11,22 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** A plain PostgreSQL server outside the cluster that subscribes to the table {@code orders}, as in the manual. */
-final class Subscriber implements AutoCloseable {
-    static final String TABLE = "orders";
-    static final Duration TIMEOUT = Duration.ofMinutes(2);
+public final class Subscriber implements AutoCloseable {
+    public static final String TABLE = "orders";
+    public static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private static final int ROWS_IN_MESSAGE = 20;
 
     private final LocalCluster cluster;
     private final DebianServer server;
 
-    Subscriber(LocalCluster cluster) throws IOException {
+    public Subscriber(LocalCluster cluster) throws IOException {
         this.cluster = cluster;
         this.server = DebianServer.make("wal_retrieve_retry_interval = 1s\n", "");
     }
 
     /** Enables logical decoding, publishes the table and starts inserting into it. The caller must close the load. */
-    static InsertLoad publish(LocalCluster cluster) throws SQLException {
+    public static InsertLoad publish(LocalCluster cluster) throws SQLException {
         cluster.succeed("clusterctl", "settings", "set", "wal_level=logical");
         cluster.succeed("clusterctl", "restart", "--pending", "--yes");
         cluster.awaitHealthy(TIMEOUT);
@@ -40,7 +40,7 @@ final class Subscriber implements AutoCloseable {
     }
 
     /** Creates the subscription {@code orders_sub} with the given WITH clause, and waits for the initial copy. */
-    void subscribe(String options) {
+    public void subscribe(String options) {
         String hosts = cluster.names().stream().map(name -> "127.0.0.1").collect(Collectors.joining(","));
         String ports = cluster.names().stream()
                 .map(name -> Integer.toString(cluster.postgresPort(name)))
@@ -56,7 +56,7 @@ final class Subscriber implements AutoCloseable {
     }
 
     /** Stops the load, asserts that the subscriber's table becomes equal to the primary's, and returns its IDs. */
-    Set<Long> assertEqualsPrimary(InsertLoad load) throws SQLException {
+    public Set<Long> assertEqualsPrimary(InsertLoad load) throws SQLException {
         load.close();
         Set<Long> committed;
         try (ServerProbe probe =
@@ -78,7 +78,7 @@ final class Subscriber implements AutoCloseable {
     }
 
     /** Waits until a consumer has all committed rows, and asserts that it has no others. */
-    static void assertReceives(
+    public static void assertReceives(
             String consumer, Set<Long> committed, Supplier<Set<Long>> received, Supplier<String> state) {
         Waiting.until(
                 consumer + " has all " + committed.size() + " committed rows",

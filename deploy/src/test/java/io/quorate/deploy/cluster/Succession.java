@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
  *     before the successor became writable
  * @param untilWritable the time until another server responded that it is not in recovery, or null if none did
  */
-record Succession(
+public record Succession(
         @Nullable String successor,
         @Nullable Duration untilGone,
         @Nullable Duration untilWritable) {
     private static final long PAUSE_NANOS = Duration.ofMillis(10).toNanos();
 
     /** Polls until a server other than the old primary's is writable. */
-    static Succession watch(LocalCluster cluster, String old, Duration deadline) {
+    public static Succession watch(LocalCluster cluster, String old, Duration deadline) {
         NodeProcesses processes = cluster.processes(old);
         Map<String, ServerProbe> others = new TreeMap<>();
         cluster.dataNamesExcept(old).forEach(name -> others.put(name, cluster.probe(name)));
@@ -49,16 +49,16 @@ record Succession(
         }
     }
 
-    void assertOneAfterTheOther() {
+    public void assertOneAfterTheOther() {
         assertThat(untilWritable).as("another server is writable").isNotNull();
         assertThat(untilGone).as("PostgreSQL on the old primary exited first").isNotNull();
     }
 
-    String successorName() {
+    public String successorName() {
         return requireNonNull(successor, "no other server became writable");
     }
 
-    String text() {
+    public String text() {
         return "gone after " + milliseconds(untilGone) + ", another writable after " + milliseconds(untilWritable);
     }
 

@@ -17,8 +17,8 @@ import java.util.stream.Stream;
  * Debian 13 hosts named db1, db2 and db3, with a real systemd and with Quorate installed from the packages of this
  * build. The script {@code deploy/local/debian-hosts} runs them, which requires root.
  */
-final class SystemdHosts implements AutoCloseable {
-    static final List<String> NAMES = List.of("db1", "db2", "db3");
+public final class SystemdHosts implements AutoCloseable {
+    public static final List<String> NAMES = List.of("db1", "db2", "db3");
 
     /** The first run on a machine includes the creation of the base image. */
     private static final Duration SETUP_TIMEOUT = Duration.ofMinutes(20);
@@ -34,7 +34,7 @@ final class SystemdHosts implements AutoCloseable {
     }
 
     /** Prepares the directory only. The caller creates and boots the hosts with {@link #control}. */
-    static SystemdHosts empty() throws IOException {
+    public static SystemdHosts empty() throws IOException {
         Path directory = Files.createTempDirectory("systemd-hosts");
         Leftovers.add(directory);
         SystemdHosts hosts = new SystemdHosts(directory);
@@ -43,12 +43,12 @@ final class SystemdHosts implements AutoCloseable {
     }
 
     /** Installs Quorate, PostgreSQL and the given Debian packages on the hosts, and boots them. */
-    static SystemdHosts start(String... packages) throws IOException {
+    public static SystemdHosts start(String... packages) throws IOException {
         return start(NAMES, packages);
     }
 
     /** Works like the other method for the given hosts, of which db1 must be the first. */
-    static SystemdHosts start(List<String> names, String... packages) throws IOException {
+    public static SystemdHosts start(List<String> names, String... packages) throws IOException {
         SystemdHosts hosts = empty();
         hosts.control("create", "db1");
         Path target = LocalCluster.SCRIPTS.resolveSibling("target");
@@ -66,22 +66,22 @@ final class SystemdHosts implements AutoCloseable {
     }
 
     /** Returns the path of a file in the directory in which commands run on every host. */
-    Path shared(String name) {
+    public Path shared(String name) {
         return directory.resolve("shared").resolve(name);
     }
 
     /** Runs a bash script as root. The script stops at the first command that fails. */
-    ProgramRun run(String host, String script) {
+    public ProgramRun run(String host, String script) {
         return invoke(TIMEOUT, "run", host, script);
     }
 
     /** Works like {@link #run} for a script that sets up several hosts. */
-    ProgramRun runSetup(String host, String script) {
+    public ProgramRun runSetup(String host, String script) {
         return invoke(SETUP_TIMEOUT, "run", host, script);
     }
 
     /** Runs a script that must succeed, and returns its standard output without surrounding white space. */
-    String succeed(String host, String script) {
+    public String succeed(String host, String script) {
         ProgramRun run = run(host, script);
         if (run.exitCode() != 0) {
             throw new AssertionError(host + ": " + script + "\n" + run.output() + describe());
@@ -90,7 +90,7 @@ final class SystemdHosts implements AutoCloseable {
     }
 
     /** Repeats a script until it succeeds with the expected output. */
-    void await(String host, String script, Predicate<String> isExpected) {
+    public void await(String host, String script, Predicate<String> isExpected) {
         AtomicReference<String> last = new AtomicReference<>("");
         Waiting.until(
                 host + ": " + script,
@@ -104,7 +104,7 @@ final class SystemdHosts implements AutoCloseable {
     }
 
     /** Runs a command of the script that controls the hosts, such as {@code boot} or {@code power-loss}. */
-    void control(String... arguments) {
+    public void control(String... arguments) {
         ProgramRun run = invoke(SETUP_TIMEOUT, arguments);
         assertThat(run.exitCode()).as(run.output()).isZero();
     }
@@ -117,7 +117,7 @@ final class SystemdHosts implements AutoCloseable {
     }
 
     /** Returns the end of each host's journal, for a failure message. */
-    String describe() {
+    public String describe() {
         StringBuilder text = new StringBuilder();
         for (String host : names) {
             text.append("\n--- journal of ").append(host).append(": ");

@@ -10,20 +10,20 @@ import java.util.List;
 import java.util.Map;
 
 /** Migrates a cluster from plaintext to TLS as an operator does: creates a CA and restarts each agent twice. */
-final class TlsChangeover {
+public final class TlsChangeover {
     private static final Duration AGENT = Duration.ofSeconds(60);
 
     /**
      * The problem texts that ask for an agent restart. The two differ because the last report of an agent is still
      * shown for a few seconds after it exits.
      */
-    static final String HAS_CA = "a certificate authority is now available: restart the agent";
+    public static final String HAS_CA = "a certificate authority is now available: restart the agent";
 
-    static final String ALL_ACCEPT_TLS = "all of them now accept TLS: restart the agent";
+    public static final String ALL_ACCEPT_TLS = "all of them now accept TLS: restart the agent";
 
     private final LocalCluster cluster;
 
-    TlsChangeover(LocalCluster cluster) {
+    public TlsChangeover(LocalCluster cluster) {
         this.cluster = cluster;
     }
 
@@ -32,7 +32,7 @@ final class TlsChangeover {
      *
      * @param nodes the nodes with the primary last. Its agent must be back before its lease expires.
      */
-    void run(List<String> nodes) throws IOException {
+    public void run(List<String> nodes) throws IOException {
         createCertificateAuthority();
         for (String node : nodes) {
             restartAgent(node);
@@ -44,7 +44,7 @@ final class TlsChangeover {
         awaitComplete(nodes);
     }
 
-    void createCertificateAuthority() {
+    public void createCertificateAuthority() {
         Path secrets = cluster.directory.resolve("secrets");
         ProgramRun made = ProgramRun.of(
                 Map.of("JAVA_HOME", System.getProperty("java.home", "")),
@@ -57,7 +57,7 @@ final class TlsChangeover {
         assertThat(made.stdout()).contains("kept ", "created " + secrets.resolve("authority.key"));
     }
 
-    void awaitProblem(String node, String text) {
+    public void awaitProblem(String node, String text) {
         cluster.awaitThat("the status reports for " + node + ": " + text, AGENT, () -> hasProblem(node, text));
     }
 
@@ -65,14 +65,14 @@ final class TlsChangeover {
         return cluster.status().problemsOf(node).stream().anyMatch(problem -> problem.contains(text));
     }
 
-    void restartAgent(String node) throws IOException {
+    public void restartAgent(String node) throws IOException {
         AgentLog log = AgentLog.of(cluster.node(node));
         cluster.restartAgent(node);
         awaitBack(node, log);
     }
 
     /** Kills the agent, which its supervisor then restarts. */
-    void killAgent(String node) {
+    public void killAgent(String node) {
         AgentLog log = AgentLog.of(cluster.node(node));
         cluster.succeed("crash", node, "agent", "--restart");
         awaitBack(node, log);
@@ -84,7 +84,7 @@ final class TlsChangeover {
     }
 
     /** Waits until these nodes accept only TLS connections and no restart is pending. */
-    void awaitComplete(List<String> nodes) {
+    public void awaitComplete(List<String> nodes) {
         for (String node : nodes) {
             Path file = cluster.node(node).resolve("state/speaks-tls");
             cluster.awaitThat(

@@ -18,7 +18,7 @@ import java.util.function.UnaryOperator;
  * The distribution archive, unpacked once per test run into a directory from which the server user can run it. The
  * class data archive that the first cluster records is reused by all others.
  */
-final class UnpackedPrograms {
+public final class UnpackedPrograms {
     private static final Duration UNPACKING = Duration.ofSeconds(90);
     private static Optional<UnpackedPrograms> ofThisRun = Optional.empty();
 
@@ -31,7 +31,7 @@ final class UnpackedPrograms {
         this.programs = Files.createDirectory(folder.resolve("programs"));
     }
 
-    static synchronized UnpackedPrograms ofThisRun() throws IOException {
+    public static synchronized UnpackedPrograms ofThisRun() throws IOException {
         if (ofThisRun.isEmpty()) {
             ofThisRun = Optional.of(unpack());
         }
@@ -58,7 +58,7 @@ final class UnpackedPrograms {
     }
 
     /** Creates the class data archives as the Debian packages do, unless that was done before. This requires root. */
-    void recordClasses() {
+    public void recordClasses() {
         for (String script : hasClassArchives ? List.<String>of() : List.of("record-classes", "record-agent")) {
             ProgramRun.of(
                             Map.of("JAVA_HOME", requireNonNull(System.getProperty("java.home"))),
@@ -72,7 +72,7 @@ final class UnpackedPrograms {
     }
 
     /** Returns the directory that contains {@code bin}. */
-    Path programs() {
+    public Path programs() {
         return programs;
     }
 
@@ -80,7 +80,7 @@ final class UnpackedPrograms {
      * Creates an agent home with passwords but no configuration file. The caller must
      * {@link LocalCluster#remove remove} its directory.
      */
-    AgentHome home(int portBase) throws IOException {
+    public AgentHome home(int portBase) throws IOException {
         AgentHome home = new AgentHome(ServerAccount.newDirectory(folder), portBase);
         ProgramRun run = run(
                 home,
@@ -97,12 +97,12 @@ final class UnpackedPrograms {
      * Runs a program as the server user. Its environment has only a JDK and this home, and no cache directory for
      * writing class data archives in the background.
      */
-    ProgramRun run(AgentHome home, Duration deadline, String program, String... arguments) {
+    public ProgramRun run(AgentHome home, Duration deadline, String program, String... arguments) {
         return run(ServerAccount::command, home, deadline, program, arguments);
     }
 
     /** Runs a program as the user of the test, which may be root, instead of the server's user. */
-    ProgramRun runAsCaller(AgentHome home, Duration deadline, String program, String... arguments) {
+    public ProgramRun runAsCaller(AgentHome home, Duration deadline, String program, String... arguments) {
         return run(UnaryOperator.identity(), home, deadline, program, arguments);
     }
 

@@ -8,7 +8,7 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
 /** Waits for conditions in a cluster. */
-final class Waiting {
+public final class Waiting {
     static final Duration POLL = Duration.ofMillis(200);
 
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(2);
@@ -16,7 +16,8 @@ final class Waiting {
     private Waiting() {}
 
     /** Waits until the condition holds, and otherwise fails with the description of the cluster. */
-    static void until(String what, Duration deadline, Callable<Boolean> condition, Supplier<String> description) {
+    public static void until(
+            String what, Duration deadline, Callable<Boolean> condition, Supplier<String> description) {
         AtomicLong lastPollNanos = new AtomicLong();
         try {
             Awaitility.await(what)

@@ -12,7 +12,7 @@ import java.util.concurrent.locks.LockSupport;
  * Continuously polls every server for whether it is writable, and in which epoch. Each server has its own thread,
  * because a frozen server blocks its caller.
  */
-final class WritableWatch implements AutoCloseable {
+public final class WritableWatch implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofMillis(10);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
@@ -26,12 +26,12 @@ final class WritableWatch implements AutoCloseable {
                 .toList();
     }
 
-    static WritableWatch on(LocalCluster cluster) {
+    public static WritableWatch on(LocalCluster cluster) {
         return on(cluster.shape.dataNames().stream().map(cluster::probe).toList());
     }
 
     /** Starts polling with the given probes, and closes them when the watch is closed. */
-    static WritableWatch on(List<ServerProbe> probes) {
+    public static WritableWatch on(List<ServerProbe> probes) {
         WritableWatch watch = new WritableWatch(probes);
         watch.threads.forEach(Thread::start);
         return watch;
@@ -48,19 +48,19 @@ final class WritableWatch implements AutoCloseable {
     }
 
     /** Returns the number of answers from writable servers so far. */
-    int count() {
+    public int count() {
         return writable.size();
     }
 
     /** Returns the answers of writable servers, in no particular order across servers. */
-    List<Answer> answers() {
+    public List<Answer> answers() {
         synchronized (writable) {
             return List.copyOf(writable);
         }
     }
 
     /** Stops polling and asserts that no server was writable after a server of a later epoch had been. */
-    void assertOneAfterTheOther() {
+    public void assertOneAfterTheOther() {
         close();
         assertThat(writable).as("answers of writable servers").isNotEmpty();
         assertThat(EpochOrder.begunTooLate(List.copyOf(writable)))
