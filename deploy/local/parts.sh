@@ -14,7 +14,7 @@ no_unit_tests=(-Dtest=None -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.fa
 # Selects the tests in containers that do not run on every change.
 other_container_tests=('-Dchaos.groups=slow | !chaos-smoke' -Dchaos.excluded=nothing)
 # By their paths: node-agent has tests with the same names.
-on_real_nodes=$(printf ',io/quorate/deploy/cluster/%s' SettingsIT RejoinIT RollingRestartIT AdoptionIT)
+on_real_nodes=$(printf ',io/quorate/deploy/*/%s' SettingsIT RejoinIT RollingRestartIT AdoptionIT)
 
 is_root() { [[ $(id -u) -eq 0 ]]; }
 

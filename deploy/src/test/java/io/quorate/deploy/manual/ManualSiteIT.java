@@ -1,0 +1,68 @@
+package io.quorate.deploy.manual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.deploy.harness.LocalCluster;
+import io.quorate.deploy.harness.ProgramRun;
+import io.quorate.deploy.page.Browser;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Builds the site of the manual, and reads it from its files in a browser that has no network. */
+@Tag("slow")
+class ManualSiteIT {
+    private static final Path DEPLOY =
+            LocalCluster.SCRIPTS.resolve("..").toAbsolutePath().normalize();
+    private static final Map<String, String> SECTION_BY_QUERY = Map.of(
+            "unblock strict", "plan/durability.html#unblock-a-strict-cluster",
+            "replace a lost host", "operate/members.html#replace-a-lost-host",
+            "apply a minor update", "operate/upgrade-postgresql.html#minor-version-update",
+            "recover one table", "backup/restore-copy.html#recover-one-table",
+            "change an address", "operate/addresses.html",
+            "look up a message", "reference/problem-codes.html#look-up-a-message",
+            "wal_lost", "reference/problem-codes.html#wal_lost");
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void diagrams_render_and_one_search_finds_each_common_task() throws IOException {
+        ProgramRun.of(System.getenv(), Duration.ofMinutes(5), List.of(DEPLOY + "/site/build"))
+                .checkedOutput();
+        String site = DEPLOY.resolve("target/manual").toUri().toString();
+        try (Browser browser = Browser.start(directory)) {
+            browser.use(Browser.Screen.DESK_LIGHT);
+            browser.open(site + "start/concepts.html");
+            browser.await(
+                    "both diagrams are drawn",
+                    () -> browser.run(
+                                    "return ['.node', '.actor'].every(part => document.querySelector('.diagram svg ' + part))")
+                            .asBoolean());
+
+            assertThat(SECTION_BY_QUERY.entrySet()).allSatisfy(task -> {
+                String query = task.getKey();
+                browser.open(site + "index.html?q=" + query);
+                browser.await(
+                        "results for " + query, () -> !firstResults(browser).isEmpty());
+                assertThat(firstResults(browser)).as(query).contains(site + task.getValue());
+            });
+            assertThat(browser.consoleErrors()).isEmpty();
+        }
+    }
+
+    /** Returns the links that the first three results show without being expanded. */
+    private static List<String> firstResults(Browser browser) {
+        List<String> links = new ArrayList<>();
+        browser.run(
+                        "return [...document.querySelectorAll('.md-search-result__item:nth-child(-n+3) > a')].map(a => a.href)")
+                .forEach(link -> links.add(link.asText()));
+        return links;
+    }
+}

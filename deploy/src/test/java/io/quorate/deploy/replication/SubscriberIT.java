@@ -1,0 +1,77 @@
+package io.quorate.deploy.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.deploy.harness.ClusterShape;
+import io.quorate.deploy.harness.Incident;
+import io.quorate.deploy.harness.InsertLoad;
+import io.quorate.deploy.harness.LocalCluster;
+import io.quorate.deploy.harness.LogicalSlots;
+import io.quorate.deploy.harness.MeasurementTable;
+import io.quorate.deploy.harness.Subscriber;
+import java.io.IOException;
+import java.sql.SQLException;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Protects the slot of a plain subscription, and leaves a second slot unprotected. */
+@Tag("slow")
+class SubscriberIT {
+    private static final String READ_FORGOTTEN = "SELECT count(*) FROM pg_logical_slot_peek_binary_changes("
+            + "'forgotten', NULL, 1, 'proto_version', '1', 'publication_names', 'orders_pub')";
+
+    @Test
+    void switchovers_keep_a_protected_slot_and_report_the_loss_of_an_unprotected_one()
+            throws IOException, SQLException {
+        try (LocalCluster cluster = LocalCluster.create(ClusterShape.ofData(3));
+                InsertLoad load = Subscriber.publish(cluster);
+                Subscriber subscriber = new Subscriber(cluster)) {
+            LogicalSlots slots = new LogicalSlots(cluster);
+            subscriber.subscribe("");
+            cluster.queryPrimary("SELECT pg_create_logical_replication_slot('forgotten', 'pgoutput')");
+            cluster.queryPrimary(READ_FORGOTTEN);
+            String firstPort = cluster.queryPrimary("SHOW port");
+            awaitProblem(cluster, "slot_unprotected", "orders_sub");
+            awaitProblem(cluster, "slot_unprotected", "forgotten");
+
+            cluster.succeed("clusterctl", "slot", "protect", "orders_sub", "--yes");
+            assertThat(slots.namesIn("protected")).containsExactly("orders_sub");
+
+            assertThat(cluster.succeed("clusterctl", "switchover", "--yes").output())
+                    .contains("forgotten");
+            assertForgottenIsLost(cluster);
+
+            slots.switchOver(LogicalSlots.SWITCHOVERS);
+            // The first primary still has the unprotected slot, and the command chooses its targets freely.
+            if (cluster.queryPrimary("SHOW port").equals(firstPort)) {
+                slots.switchOver(1);
+            }
+
+            Incident.in(cluster, new MeasurementTable()).awaitRows("rows after the switchovers", load);
+            subscriber.assertEqualsPrimary(load);
+            assertThat(cluster.queryPrimary("SELECT pg_current_wal_lsn() - '0/0' < 256 * 1024 * 1024"))
+                    .as("switchovers skip no WAL")
+                    .isEqualTo("t");
+            slots.await("protected", "orders_sub");
+            assertForgottenIsLost(cluster);
+
+            cluster.queryPrimary("SELECT pg_drop_replication_slot('forgotten')");
+            cluster.await(
+                    "no lost slot is reported",
+                    Subscriber.TIMEOUT,
+                    now -> now.isHealthy(2) && !now.hasProblem("slot_data_lost", ""));
+        }
+    }
+
+    private static void assertForgottenIsLost(LocalCluster cluster) {
+        awaitProblem(cluster, "slot_data_lost", "forgotten");
+        new LogicalSlots(cluster).await("lost", "forgotten");
+        assertThat(cluster.run("psql", "PRIMARY", "-c", READ_FORGOTTEN).stderr())
+                .contains("cannot use physical replication slot for logical decoding");
+    }
+
+    private static void awaitProblem(LocalCluster cluster, String code, String slot) {
+        cluster.await(
+                "the status reports " + code + " for " + slot, Subscriber.TIMEOUT, now -> now.hasProblem(code, slot));
+    }
+}

@@ -1,0 +1,57 @@
+package io.quorate.deploy.routing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.deploy.harness.ManualPage;
+import io.quorate.deploy.harness.SystemdHosts;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs the commands of connect/pgbouncer.md and connect/virtual-ip.md on Debian 13 hosts. db1 is a cluster, and db2 the application's host. */
+@Tag("slow")
+class RoutesSystemdIT {
+    @Test
+    void pgbouncer_haproxy_and_the_virtual_ip_lead_to_the_primary_also_after_a_reboot() throws IOException {
+        List<String> pool = new ManualPage("connect/pgbouncer.md").take("Set up PgBouncer");
+        List<String> proxy = new ManualPage("connect/haproxy.md").take("Configure HAProxy");
+        List<String> address = new ManualPage("connect/virtual-ip.md").take("Set up keepalived");
+        try (SystemdHosts hosts = SystemdHosts.start()) {
+            hosts.control("shutdown", "db3");
+            hosts.succeed(
+                    "db1",
+                    "quorate-agent init demo n1=db1 --http 0.0.0.0 --listen 0.0.0.0; systemctl enable --now quorate-agent");
+            hosts.await("db1", "clusterctl wait --for healthy", output -> true);
+            String login = "export PGPASSWORD='" + hosts.succeed("db1", "cat /etc/quorate/secrets/application.password")
+                    + "'\n";
+
+            hosts.succeed("db1", pool.get(0) + "\n" + proxy.get(0));
+            assertThat(hosts.succeed("db2", login + script(pool.subList(1, pool.size()))))
+                    .contains("postgresql://app@localhost:6432/app");
+            hosts.succeed("db2", script(proxy.subList(1, 4)));
+            hosts.succeed("db1", script(address.subList(0, 4)) + """
+
+    interface=$(ip -o address show to 10.77.0.0/24 | cut -d' ' -f2)
+    sed -i "s/=10.0.0.100/=10.77.0.100/; s/=eth0/=$interface/" /etc/keepalived/keepalived.conf
+    """ + address.get(4));
+            assertRoutes(hosts, login);
+
+            hosts.control("shutdown", "db1", "db2");
+            hosts.control("boot", "db1", "db2");
+            assertRoutes(hosts, login);
+        }
+    }
+
+    private static String script(List<String> commands) {
+        return String.join("\n", commands).replace("apt install", "apt-get install --yes");
+    }
+
+    private static void assertRoutes(SystemdHosts hosts, String login) {
+        for (String address : List.of("localhost:6432", "localhost:5000", "10.77.0.100")) {
+            hosts.await(
+                    "db2", login + "psql -XAtc 'SELECT pg_is_in_recovery()' postgresql://app@" + address, "f"::equals);
+        }
+        hosts.await("db2", "journalctl --boot -u quorate-pgbouncer", log -> log.contains("PgBouncer now points to n1"));
+    }
+}
