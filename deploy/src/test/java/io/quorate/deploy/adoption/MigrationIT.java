@@ -9,6 +9,7 @@ import io.quorate.deploy.harness.FreshHosts;
 import io.quorate.deploy.harness.Incident;
 import io.quorate.deploy.harness.InsertLoad;
 import io.quorate.deploy.harness.LocalCluster;
+import io.quorate.deploy.harness.ObservedCluster;
 import io.quorate.deploy.harness.ProgramRun;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -391,12 +392,8 @@ class MigrationIT {
     }
 
     private void awaitHealthy(String host) {
-        hosts.awaitThat(
-                "the new cluster is healthy",
-                LocalCluster.STARTUP_TIMEOUT,
-                () -> attempt(host, "clusterctl wait --for healthy --timeout 20s")
-                                .exitCode()
-                        == 0);
+        ObservedCluster.awaitHealthy(
+                line -> attempt(host, "clusterctl " + line), LocalCluster.STARTUP_TIMEOUT, hosts::describe);
     }
 
     private String source() {

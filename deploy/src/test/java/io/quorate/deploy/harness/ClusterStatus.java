@@ -2,6 +2,7 @@ package io.quorate.deploy.harness;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.quorate.common.ProblemCode;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -64,15 +65,15 @@ public record ClusterStatus(JsonNode json) {
     }
 
     /**
-     * Returns true if one primary accepts connections, the given number of synchronous standbys stream from it, and no
+     * Returns true if one primary accepts writes, the given number of synchronous standbys stream from it, and no
      * node is unreachable.
      */
     public boolean isHealthy(int standbys) {
         Optional<String> primary = primary();
         return isQuorum()
                 && primary.isPresent()
-                && !hasProblem("raft_log_behind", "")
-                && !hasProblem("writes_blocked", "does not accept connections")
+                && !hasProblem(ProblemCode.RAFT_LOG_BEHIND)
+                && !hasProblem(ProblemCode.WRITES_BLOCKED)
                 && state(primary.get()).equals("running")
                 && members()
                                 .filter(member ->
@@ -103,6 +104,12 @@ public record ClusterStatus(JsonNode json) {
                 .filter(problem -> problem.path("node").asText().equals(node))
                 .map(problem -> problem.path("what").asText())
                 .toList();
+    }
+
+    /** Returns true if a problem has the code. The client supplies the codes that a released agent does not send. */
+    public boolean hasProblem(ProblemCode code) {
+        return stream(json.path("problems"))
+                .anyMatch(problem -> problem.path("code").asText().equals(code.id()));
     }
 
     /** Returns true if a problem with the given code mentions the text. */

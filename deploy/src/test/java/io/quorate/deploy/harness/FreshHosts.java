@@ -13,8 +13,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Callable;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
@@ -24,7 +22,7 @@ import org.awaitility.core.ConditionTimeoutException;
  * {@link NodeNetwork its own network}, and environment variables give it its own paths instead of {@code /etc/quorate}
  * and {@code /var/lib/quorate}. Closing kills all their processes and removes the hosts.
  */
-public final class FreshHosts implements AutoCloseable {
+public final class FreshHosts implements ObservedCluster, AutoCloseable {
     private static final int API = 7401;
     private static final Duration COMMAND = Duration.ofSeconds(60);
     private static final Duration STOP = Duration.ofSeconds(10);
@@ -160,13 +158,9 @@ public final class FreshHosts implements AutoCloseable {
         return directory.resolve(host + ".log");
     }
 
-    public ClusterStatus await(String what, Duration deadline, Predicate<ClusterStatus> condition) {
-        List<ClusterStatus> last = new ArrayList<>();
-        awaitThat(what, deadline, () -> {
-            last.add(0, new ClusterStatus(client.status(endpoint(), InProcessClusterctl.access(directory))));
-            return condition.test(last.get(0));
-        });
-        return last.get(0);
+    @Override
+    public ClusterStatus status() {
+        return new ClusterStatus(client.status(endpoint(), InProcessClusterctl.access(directory)));
     }
 
     private ProgramRun ask(String... arguments) {
@@ -177,11 +171,7 @@ public final class FreshHosts implements AutoCloseable {
         return names.stream().map(host -> address(host, API)).collect(Collectors.joining(","));
     }
 
-    public void awaitThat(String what, Duration deadline, Callable<Boolean> condition) {
-        Waiting.until(what, deadline, condition, this::describe);
-    }
-
-    /** Returns the cluster status and the end of every log, for a failure message. */
+    @Override
     public String describe() {
         StringBuilder text = new StringBuilder(ask("status").output());
         names.forEach(host -> text.append(LocalCluster.end(log(host))));

@@ -16,7 +16,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -29,7 +28,7 @@ import org.awaitility.core.ConditionTimeoutException;
  * It is controlled only by the scripts in {@code deploy/local} and observed with clusterctl. Closing it stops all its
  * processes and deletes its files.
  */
-public final class LocalCluster implements AutoCloseable {
+public final class LocalCluster implements ObservedCluster, AutoCloseable {
     public static final Duration STARTUP_TIMEOUT = Duration.ofMinutes(3);
 
     private static final Path MODULE =
@@ -401,6 +400,7 @@ public final class LocalCluster implements AutoCloseable {
         succeed("start", name);
     }
 
+    @Override
     public ClusterStatus status() {
         return new ClusterStatus(client.status(endpoints(), InProcessClusterctl.access(directory)));
     }
@@ -437,16 +437,6 @@ public final class LocalCluster implements AutoCloseable {
         return present().map(name -> "127.0.0.1:" + apiPort(name)).collect(Collectors.joining(","));
     }
 
-    /** Waits until the status satisfies the condition, and returns that status. */
-    public ClusterStatus await(String what, Duration deadline, Predicate<ClusterStatus> condition) {
-        List<ClusterStatus> last = new ArrayList<>(List.of(ClusterStatus.NONE));
-        awaitThat(what, deadline, () -> {
-            last.set(0, status());
-            return condition.test(last.get(0));
-        });
-        return last.get(0);
-    }
-
     /** Returns true if the status satisfies the condition within the given time. A timeout is not a failure. */
     public boolean isWithin(Duration time, Predicate<ClusterStatus> condition) {
         try {
@@ -457,14 +447,8 @@ public final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** Waits until the condition holds. On timeout, the failure message describes the cluster. */
-    public void awaitThat(String what, Duration deadline, Callable<Boolean> condition) {
-        Waiting.until(what, deadline, condition, this::describe);
-    }
-
     public ClusterStatus awaitHealthy(Duration deadline) {
-        int standbys = shape.dataNames().size() - 1;
-        return await("one primary and " + standbys + " streaming standbys", deadline, now -> now.isHealthy(standbys));
+        return awaitHealthy(shape.dataNames().size() - 1, deadline);
     }
 
     /** Repairs the faults that a test left behind by resuming frozen processes and starting stopped nodes. */
@@ -475,7 +459,7 @@ public final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** Returns the status and the last lines of every log, for use in a failure message. */
+    @Override
     public String describe() {
         StringBuilder text = new StringBuilder(run("clusterctl", "status").output());
         for (String name : names()) {

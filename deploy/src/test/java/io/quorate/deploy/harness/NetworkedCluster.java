@@ -13,8 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
@@ -24,7 +22,7 @@ import org.awaitility.core.ConditionTimeoutException;
  * {@link NodeNetwork}). The directories have the layout of {@code deploy/local/up}, whose supervisor runs the agents.
  * Closing the cluster stops all its processes and deletes its files.
  */
-public final class NetworkedCluster implements AutoCloseable {
+public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
     /** The URL of the status page, as seen from a node's host. */
     public static final String PAGE = "http://127.0.0.1:8008/ui";
 
@@ -124,38 +122,23 @@ public final class NetworkedCluster implements AutoCloseable {
         return shape.names().stream().filter(each -> !each.equals(name)).toList();
     }
 
+    @Override
     public ClusterStatus status() {
         return new ClusterStatus(clusterctl("-o", "json", "status").json());
     }
 
     public ClusterStatus awaitHealthy() {
         if (!sites.isEmpty()) {
-            awaitThat("the cluster responds", LocalCluster.STARTUP_TIMEOUT, () -> status().isQuorum());
-            ask("wait", "--for", "healthy", "--timeout", "3min");
+            ObservedCluster.awaitHealthy(
+                    line -> clusterctl(line.split(" ", -1)),
+                    LocalCluster.STARTUP_TIMEOUT.multipliedBy(2),
+                    this::describe);
             return status();
         }
-        return await(
-                "one primary with all standbys streaming",
-                LocalCluster.STARTUP_TIMEOUT,
-                now -> now.isHealthy(shape.dataNames().size() - 1));
+        return awaitHealthy(shape.dataNames().size() - 1, LocalCluster.STARTUP_TIMEOUT);
     }
 
-    /** Waits until the status satisfies the condition, and returns that status. */
-    public ClusterStatus await(String what, Duration deadline, Predicate<ClusterStatus> condition) {
-        List<ClusterStatus> last = new ArrayList<>();
-        awaitThat(what, deadline, () -> {
-            last.add(0, status());
-            return condition.test(last.get(0));
-        });
-        return last.get(0);
-    }
-
-    /** Waits until the condition holds. On timeout, the failure message describes the cluster. */
-    public void awaitThat(String what, Duration deadline, Callable<Boolean> condition) {
-        Waiting.until(what, deadline, condition, this::describe);
-    }
-
-    /** Returns the status and the last lines of every log, for use in a failure message. */
+    @Override
     public String describe() {
         StringBuilder text = new StringBuilder(clusterctl("status").output());
         for (String name : shape.names()) {

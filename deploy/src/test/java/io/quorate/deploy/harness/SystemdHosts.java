@@ -103,6 +103,11 @@ public final class SystemdHosts implements AutoCloseable {
                 () -> last.get() + describe());
     }
 
+    /** Waits until clusterctl on the host finds the cluster healthy. */
+    public void awaitHealthy(String host) {
+        ObservedCluster.awaitHealthy(line -> run(host, "clusterctl " + line), TIMEOUT, this::describe);
+    }
+
     /** Runs a command of the script that controls the hosts, such as {@code boot} or {@code power-loss}. */
     public void control(String... arguments) {
         ProgramRun run = invoke(SETUP_TIMEOUT, arguments);

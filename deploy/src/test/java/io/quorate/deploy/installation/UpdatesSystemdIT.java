@@ -70,7 +70,7 @@ class UpdatesSystemdIT {
             refuseOperationsWithoutPrograms(hosts);
             reload(hosts);
             onAllHosts(hosts, DNS_OUTAGE + "systemctl restart quorate-agent");
-            hosts.await("db1", "clusterctl wait --for healthy --timeout 5s", output -> true);
+            hosts.awaitHealthy("db1");
             assertWriterContinues(hosts);
             failOver(hosts);
         }
@@ -163,7 +163,7 @@ class UpdatesSystemdIT {
                 () -> SystemdHosts.NAMES.stream().anyMatch(host -> isPrimary(hosts, host)),
                 hosts::describe);
         hosts.succeed(old, "chmod +x /usr/lib/quorate/bin/quorate-agent");
-        hosts.await(other, "clusterctl wait --for healthy --timeout 5s", output -> true);
+        hosts.awaitHealthy(other);
         assertThat(rows(hosts, primary(hosts))).isGreaterThanOrEqualTo(before);
     }
 

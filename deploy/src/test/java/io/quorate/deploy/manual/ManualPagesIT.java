@@ -80,7 +80,7 @@ class ManualPagesIT {
             ManualPage page = new ManualPage("operate/members.md");
             operator.run(page.take("Add, remove and replace nodes"));
             operator.run(page.take("Add a node"), "n4");
-            hosts.await("four nodes are healthy", TIMEOUT, now -> now.isHealthy(3));
+            hosts.awaitHealthy(3, TIMEOUT);
             operator.run(page.take("Remove a node"), "n4");
             operator.run(page.take("Set the failover priority"));
 
@@ -195,12 +195,12 @@ class ManualPagesIT {
             for (String node : List.of("n2", "n3")) {
                 run(List.of(JOIN, "systemctl enable --now quorate-agent"), node);
             }
-            hosts.await("three nodes are healthy", TIMEOUT, now -> now.isHealthy(2));
+            hosts.awaitHealthy(2, TIMEOUT);
             makePrimary("n1");
         }
 
         void makePrimary(String node) {
-            ClusterStatus status = hosts.await("three nodes are healthy", TIMEOUT, now -> now.isHealthy(2));
+            ClusterStatus status = hosts.awaitHealthy(2, TIMEOUT);
             if (!status.primary().equals(Optional.of(node))) {
                 run(List.of("clusterctl switchover --yes --to " + node));
             }

@@ -71,7 +71,7 @@ class AddressesIT {
                 awaitWrites(hosts, load);
                 hosts.heal();
                 hosts.startService(old);
-                String primary = awaitHealthy(hosts, 2);
+                String primary = healthyPrimary(hosts, 2);
                 assertThat(hosts.log(old)).content().contains("action=\"REWIND\"");
 
                 assertThat(hosts.type(
@@ -102,7 +102,7 @@ class AddressesIT {
         run(hosts, node, join);
         hosts.startService(node);
 
-        assertThat(awaitHealthy(hosts, 2)).isEqualTo(primary);
+        assertThat(healthyPrimary(hosts, 2)).isEqualTo(primary);
         hosts.awaitThat(
                 "commits wait for the new name",
                 WAIT,
@@ -132,7 +132,7 @@ class AddressesIT {
                 assertThat(oldCopy.output()).contains("exit code 5", "node n3 has moved to");
                 run(hosts, "n3", join);
                 hosts.startService("n3");
-                awaitHealthy(hosts, 1);
+                healthyPrimary(hosts, 1);
                 hosts.awaitThat(
                         "the witness votes",
                         WAIT,
@@ -210,17 +210,15 @@ class AddressesIT {
             run(hosts, NODES.get(i), joins.get(i - 1));
             hosts.startService(NODES.get(i));
         }
-        return awaitHealthy(hosts, options.contains("--witness") ? 1 : 2);
+        return healthyPrimary(hosts, options.contains("--witness") ? 1 : 2);
     }
 
     private static String namedHosts(FreshHosts hosts, String separator) {
         return NODES.stream().map(node -> node + "=" + hosts.address(node)).collect(Collectors.joining(separator));
     }
 
-    private static String awaitHealthy(FreshHosts hosts, int standbys) {
-        return hosts.await("the cluster is healthy", WAIT, now -> now.isHealthy(standbys))
-                .primary()
-                .orElseThrow();
+    private static String healthyPrimary(FreshHosts hosts, int standbys) {
+        return hosts.awaitHealthy(standbys, WAIT).primary().orElseThrow();
     }
 
     private static void awaitWrites(FreshHosts hosts, InsertLoad load) {
@@ -230,7 +228,7 @@ class AddressesIT {
 
     private static void assertNothingIsLost(FreshHosts hosts, InsertLoad load, int standbys) {
         Set<Long> lost = new TreeSet<>(load.acknowledgements().ids());
-        sql(hosts, awaitHealthy(hosts, standbys), "SELECT id FROM " + load.table())
+        sql(hosts, healthyPrimary(hosts, standbys), "SELECT id FROM " + load.table())
                 .lines()
                 .map(Long::valueOf)
                 .forEach(lost::remove);

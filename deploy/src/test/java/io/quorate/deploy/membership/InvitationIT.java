@@ -43,13 +43,13 @@ public class InvitationIT {
             isRefusedOnAnotherMachine(hosts, lines.get(0));
             joins(hosts, "n2", lines.get(0));
             joins(hosts, "n3", lines.get(1));
-            hosts.await("three nodes are healthy", CLUSTER_TIMEOUT, now -> now.isHealthy(2));
+            hosts.awaitHealthy(2, CLUSTER_TIMEOUT);
 
             ProgramRun added = hosts.type("n1", "clusterctl member add n4 --host " + hosts.address("n4"));
             assertThat(added.exitCode()).as(added.output()).isZero();
             String line = joinCommands(added).get(0);
             joins(hosts, "n4", line);
-            hosts.await("four nodes are healthy", CLUSTER_TIMEOUT, now -> now.isHealthy(3));
+            hosts.awaitHealthy(3, CLUSTER_TIMEOUT);
 
             assertThat(hosts.typed()).hasSize(5);
             System.out.println(
@@ -107,7 +107,7 @@ public class InvitationIT {
         assertThat(bootstrapped.exitCode()).as(bootstrapped.output()).isZero();
         hosts.startService("n1");
         joins(hosts, "n2", joinCommands(bootstrapped).get(0));
-        hosts.await("two nodes are healthy", CLUSTER_TIMEOUT, now -> now.isHealthy(1));
+        hosts.awaitHealthy(1, CLUSTER_TIMEOUT);
     }
 
     private static void succeeds(FreshHosts hosts, String host, String line) {
@@ -135,7 +135,7 @@ public class InvitationIT {
                 () -> hosts.runUnrecorded("n1", "clusterctl member remove " + host)
                                 .exitCode()
                         == 0);
-        hosts.await("the remaining three nodes are healthy", CLUSTER_TIMEOUT, now -> now.isHealthy(2));
+        hosts.awaitHealthy(2, CLUSTER_TIMEOUT);
     }
 
     public static void joins(FreshHosts hosts, String host, String line) {

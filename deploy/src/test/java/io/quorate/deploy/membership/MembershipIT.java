@@ -32,17 +32,17 @@ public class MembershipIT {
             Incident incident = Incident.in(cluster, new MeasurementTable());
             try (InsertLoad load = incident.load()) {
                 assertThat(join(cluster)).isEqualTo("n4");
-                awaitHealthy(cluster, 4);
+                cluster.awaitHealthy(3, JOIN_TIMEOUT);
                 String lost = incident.standbys().get(0);
                 cluster.crash(lost, "host");
                 assertThat(join(cluster, "--in-place-of=" + lost)).isEqualTo("n5");
-                awaitHealthy(cluster, 4);
+                cluster.awaitHealthy(3, JOIN_TIMEOUT);
                 assertThat(join(cluster)).isEqualTo("n6");
-                awaitHealthy(cluster, 5);
+                cluster.awaitHealthy(4, JOIN_TIMEOUT);
 
                 leave(cluster, incident.standbys().get(1));
                 leave(cluster, "n4");
-                awaitHealthy(cluster, 3);
+                cluster.awaitHealthy(2, JOIN_TIMEOUT);
                 incident.awaitRows("rows with three nodes", load);
                 System.out.printf(
                         "members changed six times: %d rows, longest gap %s ms, %d sessions%n",
@@ -107,9 +107,5 @@ public class MembershipIT {
                         .flatMap(log -> log.since().stream())
                         .filter(line -> line.contains("the voters of the Raft group have changed"))
                         .anyMatch(line -> !line.substring(line.indexOf(" now=")).contains(node + ".")));
-    }
-
-    private static void awaitHealthy(LocalCluster cluster, int nodes) {
-        cluster.await(nodes + " nodes are healthy", JOIN_TIMEOUT, now -> now.isHealthy(nodes - 1));
     }
 }

@@ -7,8 +7,8 @@ import io.quorate.deploy.harness.FreshHosts;
 import io.quorate.deploy.harness.InProcessClusterctl;
 import io.quorate.deploy.harness.Incident;
 import io.quorate.deploy.harness.LocalCluster;
+import io.quorate.deploy.harness.ObservedCluster;
 import io.quorate.deploy.harness.ProgramRun;
-import io.quorate.deploy.harness.Waiting;
 import io.quorate.deploy.membership.InvitationIT;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** One of several clusters on fresh hosts. The nodes of each cluster are called n1, n2 and so on, so that their names collide. */
-record HostedCluster(FreshHosts machines, String name, List<String> hosts) {
+record HostedCluster(FreshHosts machines, String name, List<String> hosts) implements ObservedCluster {
     String host(String node) {
         return hosts.get(Integer.parseInt(node.substring(1)) - 1);
     }
@@ -83,17 +83,18 @@ record HostedCluster(FreshHosts machines, String name, List<String> hosts) {
         return run.output();
     }
 
-    ClusterStatus status() {
+    @Override
+    public ClusterStatus status() {
         ProgramRun run = run("-o json status");
         return run.stdout().isBlank() ? ClusterStatus.NONE : new ClusterStatus(run.json());
     }
 
     void await(String what, Predicate<ClusterStatus> condition) {
-        Waiting.until(name + " " + what, Incident.STREAMS, () -> condition.test(status()), this::describe);
+        await(name + " " + what, Incident.STREAMS, condition);
     }
 
     void awaitPrimary() {
-        await("has a primary with all standbys", status -> status.isHealthy(hosts.size() - 1));
+        awaitHealthy(hosts.size() - 1, Incident.STREAMS);
     }
 
     void awaitFollowing() {
@@ -111,7 +112,8 @@ record HostedCluster(FreshHosts machines, String name, List<String> hosts) {
                 .count();
     }
 
-    private String describe() {
+    @Override
+    public String describe() {
         return run("status").output()
                 + hosts.stream()
                         .map(host -> LocalCluster.end(machines.log(host)))

@@ -31,7 +31,7 @@ class ReadReplicaIT {
             hosts.startService("n1");
             joins(hosts, "n2", lines.get(0));
             joins(hosts, "n3", lines.get(1));
-            hosts.await("three nodes are healthy", TIMEOUT, now -> now.isHealthy(2));
+            hosts.awaitHealthy(2, TIMEOUT);
 
             String add =
                     "clusterctl member add r1 --non-voting --site third --upstream n3 --host " + hosts.address("r1");

@@ -22,7 +22,7 @@ class RoutesSystemdIT {
             hosts.succeed(
                     "db1",
                     "quorate-agent init demo n1=db1 --http 0.0.0.0 --listen 0.0.0.0; systemctl enable --now quorate-agent");
-            hosts.await("db1", "clusterctl wait --for healthy", output -> true);
+            hosts.awaitHealthy("db1");
             String login = "export PGPASSWORD='" + hosts.succeed("db1", "cat /etc/quorate/secrets/application.password")
                     + "'\n";
 

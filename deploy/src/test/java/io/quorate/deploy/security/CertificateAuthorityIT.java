@@ -48,8 +48,7 @@ class CertificateAuthorityIT {
                     .hasValueSatisfying(primary -> assertThat(newcomers).contains(primary));
 
             cluster.start(absent);
-            ClusterStatus whole =
-                    cluster.await("four nodes are healthy", TIMEOUT, now -> now.isHealthy(newcomers.size()));
+            ClusterStatus whole = cluster.awaitHealthy(newcomers.size(), TIMEOUT);
             cluster.succeed("psql", whole.primary().orElseThrow(), "-c", "CREATE TABLE written_by_new_nodes (id int)");
             cluster.awaitThat(
                     absent + " has what the new nodes write",

@@ -166,7 +166,7 @@ class SupportBundleIT {
         hosts.useAsWitness("n2");
         assertThat(hosts.type("n2", join).exitCode()).isZero();
         hosts.startService("n2");
-        hosts.await("the primary is running", TIMEOUT, now -> now.isHealthy(0));
+        hosts.awaitHealthy(0, TIMEOUT);
         run(
                 hosts,
                 "quorate-agent access monitoring --viewer --file $HOME/viewer.pem; echo '# " + join

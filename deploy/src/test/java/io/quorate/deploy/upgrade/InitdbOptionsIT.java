@@ -137,7 +137,7 @@ class InitdbOptionsIT {
 
     /** Checks both nodes once they are healthy, and returns the primary. */
     private static String assertKept(FreshHosts hosts) throws IOException {
-        hosts.await("both nodes are healthy", TIMEOUT, now -> now.isHealthy(1));
+        hosts.awaitHealthy(1, TIMEOUT);
         for (String node : NODES) {
             assertThat(
                             query(
