@@ -6,7 +6,6 @@ import io.quorate.deploy.harness.ClusterShape;
 import io.quorate.deploy.harness.LocalCluster;
 import io.quorate.deploy.harness.PairedMeasurements;
 import io.quorate.deploy.harness.Waiting;
-import io.quorate.deploy.monitoring.PageIT;
 import io.quorate.deploy.page.Browser;
 import io.quorate.deploy.page.Loading;
 import java.io.IOException;
@@ -38,7 +37,7 @@ class PageCostIT {
                 Browser browser = Browser.start(directory)) {
             String primary =
                     cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT).primary().orElseThrow();
-            String page = PageIT.page(cluster, primary);
+            String page = cluster.page(primary);
             List<Double> millis = new ArrayList<>();
             for (int load = 0; load < LOADS; load++) {
                 browser.open(page);
@@ -54,7 +53,7 @@ class PageCostIT {
             List<Double> more = costOfPages(
                     browser,
                     page,
-                    PageIT.page(cluster, cluster.dataNamesExcept(primary).get(0)),
+                    cluster.page(cluster.dataNamesExcept(primary).get(0)),
                     ProcessHandle.of(pid).orElseThrow());
 
             assertThat(bytes).isLessThan(100_000);

@@ -6,7 +6,6 @@ import io.quorate.deploy.harness.AgentLog;
 import io.quorate.deploy.harness.ClusterShape;
 import io.quorate.deploy.harness.LargeDatabase;
 import io.quorate.deploy.harness.LocalCluster;
-import io.quorate.deploy.rejoin.RejoinFaultsIT;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -51,7 +50,7 @@ class LargeCatalogIT {
             report("switchover, old primary", sourceHeap, empty);
             report("switchover, new primary", targetHeap, empty);
 
-            RejoinFaultsIT.crashWithUnsentWal(cluster, target);
+            cluster.crashWithUnsentWal(target);
             AgentLog rejoin = AgentLog.of(cluster.node(target));
             cluster.start(target);
             cluster.awaitThat("the agent of " + target + " runs", STEP, rejoin::isRunning);

@@ -15,7 +15,6 @@ import io.quorate.deploy.harness.NodeProcesses;
 import io.quorate.deploy.harness.ProgramRun;
 import io.quorate.deploy.harness.ServerAccount;
 import io.quorate.deploy.harness.ServerProbe;
-import io.quorate.deploy.rejoin.RejoinFaultsIT;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -179,7 +178,7 @@ class LargeInstallationIT {
         // The agent would otherwise remove the silent standby from synchronous_standby_names.
         NodeProcesses.signal(
                 "STOP", Long.parseLong(requireNonNull(heaps.get(primary)).pid()));
-        RejoinFaultsIT.stopProcesses(cluster, primary, "walsender");
+        cluster.processes(primary).suspend("walsender");
         try (Statement statement = connections.get(0).createStatement()) {
             statement.execute("SET synchronous_commit = local; CREATE TABLE unsent (id int); DROP TABLE unsent");
         }

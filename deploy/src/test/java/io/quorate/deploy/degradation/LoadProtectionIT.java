@@ -5,34 +5,25 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.deploy.harness.Incident;
 import io.quorate.deploy.harness.LocalCluster;
-import io.quorate.deploy.harness.ProgramRun;
 import io.quorate.deploy.harness.SharedCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Checks the control groups of real nodes. The overload scenario in containers checks their effect. */
 @ExtendWith(SharedCluster.class)
-public class LoadProtectionIT {
+class LoadProtectionIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final String UNPROTECTED = "the agent is not protected from PostgreSQL's CPU load";
-
-    /** Returns whether {@code deploy/local} can create control groups here. */
-    public static boolean isAvailable() {
-        String script = ". " + LocalCluster.SCRIPTS.resolve("control-group.sh")
-                + " && ((EUID == 0)) && [[ -w $(control_group_parent) ]]";
-        return ProgramRun.of(Map.of(), TIMEOUT, List.of("bash", "-c", script)).exitCode() == 0;
-    }
 
     @Test
     void status_and_check_report_whether_a_node_is_protected(Incident incident) {
         LocalCluster cluster = incident.cluster();
-        boolean isProtected = isAvailable();
+        boolean isProtected = LocalCluster.hasControlGroups();
 
         cluster.awaitThat(
                 "the load check of every node",
@@ -47,7 +38,7 @@ public class LoadProtectionIT {
 
     @Test
     void a_server_that_shares_the_agents_group_is_reported_and_moved_to_its_own(Incident incident) throws IOException {
-        assumeTrue(isAvailable(), "only root can create control groups");
+        assumeTrue(LocalCluster.hasControlGroups(), "only root can create control groups");
         LocalCluster cluster = incident.cluster();
         String node = incident.standbys().get(0);
         long postmaster = cluster.processes(node).postmaster();

@@ -2,7 +2,6 @@ package io.quorate.deploy.degradation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.consensus.model.ClusterState;
 import io.quorate.deploy.harness.AgentLog;
 import io.quorate.deploy.harness.ClusterShape;
 import io.quorate.deploy.harness.LocalCluster;
@@ -16,14 +15,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Damages the Raft files of real nodes, and checks that every row survives without a clone. */
-public class RaftRepairIT {
+class RaftRepairIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final String REPAIRED = "rejoins under a new Raft identity";
     private static final String WITNESS = "n3";
 
     @Test
     void the_only_node_with_every_commit_repairs_its_raft_log_without_a_primary() throws IOException {
-        try (LocalCluster cluster = start(ClusterShape.TWO_AND_A_WITNESS)) {
+        try (LocalCluster cluster = LocalCluster.upInLatestFormat(ClusterShape.TWO_AND_A_WITNESS)) {
             String primary = writeWithoutStandby(cluster);
             AgentLog log = AgentLog.of(cluster.node(primary));
             cluster.crash(primary, "host");
@@ -50,7 +49,7 @@ public class RaftRepairIT {
     @Tag("slow")
     @Test
     void a_standby_survives_a_revert_a_damaged_identity_and_a_lost_raft_directory_in_turn() throws IOException {
-        try (LocalCluster cluster = start(ClusterShape.TWO_AND_A_WITNESS)) {
+        try (LocalCluster cluster = LocalCluster.upInLatestFormat(ClusterShape.TWO_AND_A_WITNESS)) {
             String node = cluster.dataNamesExcept(cluster.status().primary().orElseThrow())
                     .get(0);
             AgentLog log = AgentLog.of(cluster.node(node));
@@ -91,7 +90,7 @@ public class RaftRepairIT {
     @Tag("slow")
     @Test
     void a_single_node_recovers_with_the_command_that_it_names() throws IOException {
-        try (LocalCluster cluster = start(ClusterShape.ofData(1))) {
+        try (LocalCluster cluster = LocalCluster.upInLatestFormat(ClusterShape.ofData(1))) {
             write(cluster);
             AgentLog log = AgentLog.of(cluster.node("n1"));
             cluster.crash("n1", "host");
@@ -119,7 +118,7 @@ public class RaftRepairIT {
     @Tag("slow")
     @Test
     void the_only_copy_survives_a_quorum_recovery_if_the_witness_is_lost_too() throws IOException {
-        try (LocalCluster cluster = start(ClusterShape.TWO_AND_A_WITNESS)) {
+        try (LocalCluster cluster = LocalCluster.upInLatestFormat(ClusterShape.TWO_AND_A_WITNESS)) {
             String primary = writeWithoutStandby(cluster);
             String standby = cluster.dataNamesExcept(primary).get(0);
             AgentLog log = AgentLog.of(cluster.node(primary));
@@ -141,18 +140,6 @@ public class RaftRepairIT {
 
             assertRowsOnDataNodes(cluster, log);
         }
-    }
-
-    public static LocalCluster start(ClusterShape shape) throws IOException {
-        LocalCluster cluster = LocalCluster.up(shape);
-        cluster.awaitThat(
-                "the cluster uses the latest format",
-                TIMEOUT,
-                () -> cluster.run("clusterctl", "events")
-                        .stdout()
-                        .contains("Raft log format " + ClusterState.FORMAT_VERSION));
-        cluster.awaitHealthy(TIMEOUT);
-        return cluster;
     }
 
     /** Kills the standby, commits rows that only the primary has, and returns the name of the primary. */

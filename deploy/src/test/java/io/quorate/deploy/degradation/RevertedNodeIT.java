@@ -44,7 +44,7 @@ class RevertedNodeIT {
     @ParameterizedTest
     @MethodSource("nodes")
     void a_revert_alone_loses_no_row(ClusterShape shape, Role role) throws IOException {
-        try (LocalCluster cluster = RaftRepairIT.start(shape)) {
+        try (LocalCluster cluster = LocalCluster.upInLatestFormat(shape)) {
             String node = nodeWith(role, cluster);
             snapshot(cluster, node);
             write(cluster);
@@ -59,7 +59,7 @@ class RevertedNodeIT {
     @ParameterizedTest
     @MethodSource("nodes")
     void a_revert_while_the_primary_is_down_loses_no_row(ClusterShape shape, Role role) throws IOException {
-        try (LocalCluster cluster = RaftRepairIT.start(shape)) {
+        try (LocalCluster cluster = LocalCluster.upInLatestFormat(shape)) {
             String node = nodeWith(role, cluster);
             snapshot(cluster, node);
             String primary = primaryOtherThan(node, cluster);
@@ -83,7 +83,7 @@ class RevertedNodeIT {
     /** The witness restarts too, so that no Raft leader remembers what the standby had confirmed. */
     @Test
     void the_election_waits_for_the_primary_if_only_the_acknowledged_position_shows_the_revert() throws IOException {
-        try (LocalCluster cluster = RaftRepairIT.start(ClusterShape.TWO_AND_A_WITNESS)) {
+        try (LocalCluster cluster = LocalCluster.upInLatestFormat(ClusterShape.TWO_AND_A_WITNESS)) {
             String primary = nodeWith(Role.PRIMARY, cluster);
             String standby = nodeWith(Role.STANDBY, cluster);
             snapshot(cluster, standby);
@@ -106,7 +106,7 @@ class RevertedNodeIT {
     @MethodSource("nodes")
     void a_revert_beside_a_stale_node_leaves_the_rows_on_the_node_that_the_status_names(ClusterShape shape, Role role)
             throws IOException {
-        try (LocalCluster cluster = RaftRepairIT.start(shape)) {
+        try (LocalCluster cluster = LocalCluster.upInLatestFormat(shape)) {
             String node = nodeWith(role, cluster);
             String stale = nodeWith(role == Role.THIRD ? Role.STANDBY : Role.THIRD, cluster);
             snapshot(cluster, node);

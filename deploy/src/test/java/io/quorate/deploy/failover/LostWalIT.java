@@ -16,7 +16,6 @@ import io.quorate.deploy.harness.MeasurementTable;
 import io.quorate.deploy.harness.NodeProcesses;
 import io.quorate.deploy.harness.ProgramRun;
 import io.quorate.deploy.harness.ServerProbe;
-import io.quorate.deploy.rejoin.RejoinFaultsIT;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -242,7 +241,7 @@ class LostWalIT {
                 assertThat(probe.isWritable()).isTrue();
                 NodeProcesses.signal("STOP", IdleCost.of(cluster, primary).agent());
                 NodeProcesses.signal("STOP", cluster.processes(primary).postmaster());
-                RejoinFaultsIT.stopProcesses(cluster, primary, "walsender");
+                cluster.processes(primary).suspend("walsender");
                 assertThat(probe.value("SELECT pg_logical_emit_message(true, 'test', 'only here')"))
                         .isNotEmpty();
             }

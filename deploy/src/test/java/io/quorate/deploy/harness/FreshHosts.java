@@ -1,6 +1,7 @@
 package io.quorate.deploy.harness;
 
 import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.client.Endpoint;
 import java.io.IOException;
@@ -87,6 +88,21 @@ public final class FreshHosts implements ObservedCluster, AutoCloseable {
     /** Runs a command line without recording it, for commands that the setup does not need. */
     public ProgramRun runUnrecorded(String host, String line) {
         return shell(host, line);
+    }
+
+    /** Runs a join command on the host, and starts its agent. */
+    public void join(String host, String line) {
+        ProgramRun joined = type(host, line);
+        assertThat(joined.exitCode()).as(joined.output()).isZero();
+        startService(host);
+    }
+
+    /** Returns the join commands that a program has printed. */
+    public static List<String> joinCommands(ProgramRun run) {
+        return run.stdout()
+                .lines()
+                .filter(line -> line.startsWith("quorate-agent join "))
+                .toList();
     }
 
     /** Returns true if nothing has been written on the host. */

@@ -4,11 +4,13 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.segments.SharedSegment;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -36,6 +38,7 @@ public final class LocalCluster implements ObservedCluster, AutoCloseable {
     public static final Path SCRIPTS = MODULE.resolve("local");
 
     private static final Duration SCRIPT_TIMEOUT = STARTUP_TIMEOUT.plusSeconds(60);
+    private static final Duration REMOVAL_TIMEOUT = Duration.ofMinutes(2);
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
     private static final String SOCKET_TIMEOUT = "socketTimeout=" + PROBE_TIMEOUT.toSeconds();
     private static final String ADOPTER = "n1";
@@ -121,6 +124,19 @@ public final class LocalCluster implements ObservedCluster, AutoCloseable {
         return in(ClusterLocation.singleUse(nodes), ClusterShape.ofData(nodes), settings);
     }
 
+    /** Starts a copy, and waits until it is healthy and uses the latest Raft log format. */
+    public static LocalCluster upInLatestFormat(ClusterShape shape) throws IOException {
+        LocalCluster cluster = up(shape);
+        cluster.awaitThat(
+                "the cluster uses the latest format",
+                STARTUP_TIMEOUT,
+                () -> cluster.run("clusterctl", "events")
+                        .stdout()
+                        .contains("Raft log format " + ClusterState.FORMAT_VERSION));
+        cluster.awaitHealthy(STARTUP_TIMEOUT);
+        return cluster;
+    }
+
     public static LocalCluster in(ClusterLocation location, ClusterShape shape, Map<String, String> settings)
             throws IOException {
         return new LocalCluster(UnpackedPrograms.ofThisRun().programs(), shape, Optional.empty(), settings, location);
@@ -186,6 +202,15 @@ public final class LocalCluster implements ObservedCluster, AutoCloseable {
         return Path.of(run.stdout().strip());
     }
 
+    /** Returns whether {@code deploy/local} can create control groups here. */
+    public static boolean hasControlGroups() {
+        String script =
+                ". " + SCRIPTS.resolve("control-group.sh") + " && ((EUID == 0)) && [[ -w $(control_group_parent) ]]";
+        return ProgramRun.of(Map.of(), SCRIPT_TIMEOUT, List.of("bash", "-c", script))
+                        .exitCode()
+                == 0;
+    }
+
     private static String later(String version) {
         String asked = REQUESTED_VERSION.getOrDefault(POSTGRESQL, "");
         String known = ". " + SCRIPTS.resolve("lib.sh") + " && { find_postgresql " + version + " || conda_program; }";
@@ -249,6 +274,11 @@ public final class LocalCluster implements ObservedCluster, AutoCloseable {
     /** Returns the HTTP port of the node's agent. */
     public int httpPort(String name) {
         return postgresPort(name) + 300;
+    }
+
+    /** Returns the URL of the status page of the node. */
+    public String page(String node) {
+        return "http://127.0.0.1:" + httpPort(node) + "/ui";
     }
 
     /** Returns a JDBC URL that connects to the writable server. */
@@ -379,6 +409,24 @@ public final class LocalCluster implements ObservedCluster, AutoCloseable {
         succeed("crash", name, part);
     }
 
+    /** Crashes the primary's host while it has WAL that no standby has received, and waits for the failover. */
+    public void crashWithUnsentWal(String primary) throws SQLException {
+        try (ServerProbe probe = probe(primary)) {
+            assertThat(probe.isWritable()).isTrue();
+            // Otherwise a standby could reconnect after its timeout and receive the WAL.
+            NodeProcesses.signal("STOP", processes(primary).postmaster());
+            processes(primary).suspend("walsender");
+            assertThat(probe.value("SELECT set_config('synchronous_commit', 'local', true)"
+                            + " || pg_logical_emit_message(true, 'test', 'only here')"))
+                    .startsWith("local");
+        }
+        crash(primary, "host");
+        await(
+                "another node is primary",
+                STARTUP_TIMEOUT,
+                status -> status.primary().filter(node -> !node.equals(primary)).isPresent());
+    }
+
     /** Kills only the postmaster, as the OOM killer would. */
     public void killPostmaster(String name) {
         try {
@@ -394,6 +442,26 @@ public final class LocalCluster implements ObservedCluster, AutoCloseable {
     /** Sends SIGKILL to all processes of the given nodes at about the same time. */
     public void crashHosts(List<String> names) {
         names.parallelStream().forEach(name -> crash(name, "host"));
+    }
+
+    /**
+     * Removes a node and waits until it is no longer a Raft voter. Until then, the failure of one more node could cost
+     * the majority.
+     */
+    public void leave(String node) {
+        List<AgentLog> logs = present().map(name -> AgentLog.of(node(name))).toList();
+        crash(node, "host");
+        awaitThat(
+                node + " leaves",
+                REMOVAL_TIMEOUT,
+                () -> run("clusterctl", "member", "remove", node).exitCode() == 0);
+        awaitThat(
+                node + " is no longer a voter",
+                REMOVAL_TIMEOUT,
+                () -> logs.stream()
+                        .flatMap(log -> log.since().stream())
+                        .filter(line -> line.contains("the voters of the Raft group have changed"))
+                        .anyMatch(line -> !line.substring(line.indexOf(" now=")).contains(node + ".")));
     }
 
     public void start(String name) {

@@ -35,6 +35,11 @@ public record NodeProcesses(Path data) {
                 .findFirst();
     }
 
+    /** Sends SIGSTOP to the PostgreSQL processes whose title contains the text. */
+    public void suspend(String title) {
+        postgres().stream().filter(pid -> commandLine(pid).contains(title)).forEach(pid -> signal("STOP", pid));
+    }
+
     /** Sends a signal, named without the SIG prefix. Returns false if the process does not exist. */
     public static boolean signal(String signal, long pid) {
         List<String> command = List.of("sh", "-c", "kill -s " + signal + " " + pid);

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Sets up the routes from this machine to a cluster as the manual describes them, with PgBouncer and HAProxy of Debian 13. Each
@@ -129,5 +130,23 @@ public final class Routes implements AutoCloseable {
 
     private void stop() {
         started.forEach(ExternalProgram::close);
+    }
+
+    /** Writes the HAProxy configuration for a local cluster into the directory, and returns the file. */
+    public static Path configureHaproxy(LocalCluster cluster, Path directory, int writes, int reads, String... options)
+            throws IOException {
+        String text = cluster.succeed(
+                        "clusterctl",
+                        Stream.concat(
+                                        Stream.of(
+                                                "haproxy",
+                                                "--primary=127.0.0.1:" + writes,
+                                                "--standbys=127.0.0.1:" + reads),
+                                        Stream.of(options))
+                                .toArray(String[]::new))
+                .stdout();
+        return Files.writeString(
+                directory.resolve("haproxy.cfg"),
+                withoutHaproxyUser(text).replace("/etc/haproxy", cluster.directory + "/secrets"));
     }
 }

@@ -1,5 +1,6 @@
 package io.quorate.deploy.membership;
 
+import static io.quorate.deploy.harness.FreshHosts.joinCommands;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Test;
  * Tests setting up a cluster on unconfigured hosts with the commands that an operator types or pastes. Needs root, and
  * is skipped if networks cannot be created.
  */
-public class InvitationIT {
+class InvitationIT {
     private static final Duration CLUSTER_TIMEOUT = Duration.ofSeconds(90);
 
     @BeforeAll
@@ -41,14 +42,14 @@ public class InvitationIT {
             List<String> lines = joinCommands(bootstrapped);
             assertThat(lines).hasSize(2);
             isRefusedOnAnotherMachine(hosts, lines.get(0));
-            joins(hosts, "n2", lines.get(0));
-            joins(hosts, "n3", lines.get(1));
+            hosts.join("n2", lines.get(0));
+            hosts.join("n3", lines.get(1));
             hosts.awaitHealthy(2, CLUSTER_TIMEOUT);
 
             ProgramRun added = hosts.type("n1", "clusterctl member add n4 --host " + hosts.address("n4"));
             assertThat(added.exitCode()).as(added.output()).isZero();
             String line = joinCommands(added).get(0);
-            joins(hosts, "n4", line);
+            hosts.join("n4", line);
             hosts.awaitHealthy(3, CLUSTER_TIMEOUT);
 
             assertThat(hosts.typed()).hasSize(5);
@@ -106,7 +107,7 @@ public class InvitationIT {
         ProgramRun bootstrapped = hosts.type("n1", line);
         assertThat(bootstrapped.exitCode()).as(bootstrapped.output()).isZero();
         hosts.startService("n1");
-        joins(hosts, "n2", joinCommands(bootstrapped).get(0));
+        hosts.join("n2", joinCommands(bootstrapped).get(0));
         hosts.awaitHealthy(1, CLUSTER_TIMEOUT);
     }
 
@@ -136,19 +137,6 @@ public class InvitationIT {
                                 .exitCode()
                         == 0);
         hosts.awaitHealthy(2, CLUSTER_TIMEOUT);
-    }
-
-    public static void joins(FreshHosts hosts, String host, String line) {
-        ProgramRun joined = hosts.type(host, line);
-        assertThat(joined.exitCode()).as(joined.output()).isZero();
-        hosts.startService(host);
-    }
-
-    public static List<String> joinCommands(ProgramRun run) {
-        return run.stdout()
-                .lines()
-                .filter(line -> line.startsWith("quorate-agent join "))
-                .toList();
     }
 
     private static String secretOf(String line) {

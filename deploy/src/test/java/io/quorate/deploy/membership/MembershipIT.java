@@ -2,7 +2,6 @@ package io.quorate.deploy.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.deploy.harness.AgentLog;
 import io.quorate.deploy.harness.ClusterShape;
 import io.quorate.deploy.harness.ClusterStatus;
 import io.quorate.deploy.harness.Incident;
@@ -16,14 +15,12 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Adds, replaces and removes nodes while an application writes. */
 @Tag("slow")
-public class MembershipIT {
-    private static final int MAX_NODES = 6;
+class MembershipIT {
     private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(2);
 
     @Test
@@ -40,8 +37,8 @@ public class MembershipIT {
                 assertThat(join(cluster)).isEqualTo("n6");
                 cluster.awaitHealthy(4, JOIN_TIMEOUT);
 
-                leave(cluster, incident.standbys().get(1));
-                leave(cluster, "n4");
+                cluster.leave(incident.standbys().get(1));
+                cluster.leave("n4");
                 cluster.awaitHealthy(2, JOIN_TIMEOUT);
                 incident.awaitRows("rows with three nodes", load);
                 System.out.printf(
@@ -85,27 +82,5 @@ public class MembershipIT {
             return run.exitCode() == 0;
         });
         return name.toString();
-    }
-
-    /**
-     * Removes a node and waits until it is no longer a Raft voter. Until then, the failure of one more node could cost
-     * the majority.
-     */
-    public static void leave(LocalCluster cluster, String node) {
-        List<AgentLog> logs = IntStream.rangeClosed(1, MAX_NODES)
-                .mapToObj(number -> AgentLog.of(cluster.node("n" + number)))
-                .toList();
-        cluster.crash(node, "host");
-        cluster.awaitThat(
-                node + " leaves",
-                JOIN_TIMEOUT,
-                () -> cluster.run("clusterctl", "member", "remove", node).exitCode() == 0);
-        cluster.awaitThat(
-                node + " is no longer a voter",
-                JOIN_TIMEOUT,
-                () -> logs.stream()
-                        .flatMap(log -> log.since().stream())
-                        .filter(line -> line.contains("the voters of the Raft group have changed"))
-                        .anyMatch(line -> !line.substring(line.indexOf(" now=")).contains(node + ".")));
     }
 }

@@ -3,7 +3,6 @@ package io.quorate.deploy.monitoring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.client.check.Check;
-import io.quorate.deploy.degradation.LoadProtectionIT;
 import io.quorate.deploy.harness.Incident;
 import io.quorate.deploy.harness.LocalCluster;
 import io.quorate.deploy.harness.ProgramRun;
@@ -37,7 +36,7 @@ class ClusterctlIT {
         String thresholds = "check --warning=disk=0% --critical=disk=0%";
         // Without control groups the check "load" is a warning, which LoadProtectionIT expects.
         String checks = Stream.of(Check.values())
-                .filter(check -> check != Check.LOAD || LoadProtectionIT.isAvailable())
+                .filter(check -> check != Check.LOAD || LocalCluster.hasControlGroups())
                 .filter(check -> check != Check.LEASE)
                 .map(Check::word)
                 .collect(Collectors.joining(" "));

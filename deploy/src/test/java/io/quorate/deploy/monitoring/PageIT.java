@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * test.
  */
 @Tag("slow")
-public class PageIT {
+class PageIT {
     private static final String NOTHING_LOST = "No acknowledged write was lost";
 
     @TempDir
@@ -39,7 +39,7 @@ public class PageIT {
             Incident incident = Incident.in(cluster, new MeasurementTable());
             String own = incident.standbys().get(0);
             String other = incident.standbys().get(1);
-            browser.open(page(cluster, own));
+            browser.open(cluster.page(own));
             browser.awaitText("h1", incident.primary() + " accepts writes");
             browser.awaitText("#lease", "commits wait for 1 of " + own + ", " + other);
             browser.awaitText("#losses", "survives the loss of any one of: n1, n2, n3.");
@@ -113,7 +113,7 @@ public class PageIT {
                 Browser browser = Browser.start(directory)) {
             String primary =
                     cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT).primary().orElseThrow();
-            browser.open(page(cluster, primary));
+            browser.open(cluster.page(primary));
             Path repository = ServerAccount.newDirectory(cluster.directory);
             String stanza = "--stanza=page-" + ProcessHandle.current().pid();
             cluster.succeed("clusterctl", "backup", "setup", stanza, "--repository=" + repository);
@@ -197,9 +197,5 @@ public class PageIT {
 
     private static String withoutNumbers(String text) {
         return text.replaceAll("[0-9.]+", "");
-    }
-
-    public static String page(LocalCluster cluster, String node) {
-        return "http://127.0.0.1:" + cluster.httpPort(node) + "/ui";
     }
 }

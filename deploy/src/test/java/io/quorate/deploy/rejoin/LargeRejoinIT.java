@@ -120,7 +120,7 @@ class LargeRejoinIT {
         cluster.awaitHealthy(STEP);
         // A running agent would remove the silent standby from synchronous_standby_names and so prevent the failover.
         cluster.succeed("freeze", former, "agent");
-        RejoinFaultsIT.stopProcesses(cluster, former, "walsender");
+        cluster.processes(former).suspend("walsender");
         sql(cluster, former, "INSERT INTO lost SELECT generate_series(1, " + LOST_ROWS + ")");
         update(cluster, former, UPDATED_ROWS_PER_TABLE / 20);
         cluster.crash(former, "host");

@@ -3,7 +3,6 @@ package io.quorate.deploy.rejoin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.quorate.deploy.degradation.RaftRepairIT;
 import io.quorate.deploy.harness.AgentLog;
 import io.quorate.deploy.harness.BackupRepository;
 import io.quorate.deploy.harness.ClusterShape;
@@ -27,7 +26,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests on real nodes how a rejoin is avoided, resumed and interrupted. */
 @Tag("slow")
-public class RejoinFaultsIT {
+class RejoinFaultsIT {
     private static final Duration STEP = Duration.ofMinutes(3);
     private static final String REWIND_PID = "state/pg_rewind.pid";
 
@@ -40,7 +39,7 @@ public class RejoinFaultsIT {
                     standbys.stream().map(cluster::node).map(AgentLog::of).toList();
             try (ServerProbe probe = cluster.probe(former)) {
                 // Without the WAL writer, only the segments that the record fills are flushed and sent.
-                stopProcesses(cluster, former, "walwriter");
+                cluster.processes(former).suspend("walwriter");
                 // The agent would flush the rest of the record when it sees WAL waiting for 2 s.
                 cluster.succeed("freeze", former, "agent");
                 // The record must exceed a segment by more than wal_buffers, or no segment is completed.
@@ -71,7 +70,7 @@ public class RejoinFaultsIT {
 
     @Test
     void half_a_record_on_the_standby_does_not_count_as_acknowledged() throws IOException, SQLException {
-        try (LocalCluster cluster = RaftRepairIT.start(ClusterShape.TWO_AND_A_WITNESS)) {
+        try (LocalCluster cluster = LocalCluster.upInLatestFormat(ClusterShape.TWO_AND_A_WITNESS)) {
             String former = cluster.status().primary().orElseThrow();
             String standby = cluster.dataNamesExcept(former).get(0);
             // The lease must outlast the time for which the agent is suspended.
@@ -79,12 +78,12 @@ public class RejoinFaultsIT {
             String hasHalf = "SELECT pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() > 8192";
             try (ServerProbe probe = cluster.probe(former);
                     ServerProbe onStandby = cluster.probe(standby)) {
-                stopProcesses(cluster, former, "walwriter");
+                cluster.processes(former).suspend("walwriter");
                 long agent = IdleCost.of(cluster, former).agent();
                 NodeProcesses.signal("STOP", agent);
                 probe.value("SELECT pg_logical_emit_message(false, 'test', repeat('x', 30000000))");
                 cluster.awaitThat("the standby has confirmed a part", STEP, () -> "t".equals(onStandby.value(hasHalf)));
-                stopProcesses(cluster, former, "walsender");
+                cluster.processes(former).suspend("walsender");
                 NodeProcesses.signal("CONT", agent);
                 // The agent observes this state, and renews its lease.
                 await().during(Duration.ofSeconds(2)).until(() -> "t".equals(onStandby.value(hasHalf)));
@@ -104,7 +103,7 @@ public class RejoinFaultsIT {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {
             String former = cluster.awaitHealthy(STEP).primary().orElseThrow();
             AgentLog log = AgentLog.of(cluster.node(former));
-            crashWithUnsentWal(cluster, former);
+            cluster.crashWithUnsentWal(former);
             installBlockingRewind(cluster, former);
             cluster.start(former);
             long first = awaitRewindProgram(cluster, former);
@@ -168,30 +167,6 @@ public class RejoinFaultsIT {
                     .doesNotContain("cloning failed", "replication lag");
             cluster.succeed("clusterctl", "switchover", "--to", former, "--yes");
         }
-    }
-
-    /** Crashes the primary's host while it has WAL that no standby has received, and waits for the failover. */
-    public static void crashWithUnsentWal(LocalCluster cluster, String primary) throws SQLException {
-        try (ServerProbe probe = cluster.probe(primary)) {
-            assertThat(probe.isWritable()).isTrue();
-            // Otherwise a standby could reconnect after its timeout and receive the WAL.
-            NodeProcesses.signal("STOP", cluster.processes(primary).postmaster());
-            stopProcesses(cluster, primary, "walsender");
-            assertThat(probe.value("SELECT set_config('synchronous_commit', 'local', true)"
-                            + " || pg_logical_emit_message(true, 'test', 'only here')"))
-                    .startsWith("local");
-        }
-        cluster.crash(primary, "host");
-        cluster.await(
-                "another node is primary",
-                STEP,
-                status -> status.primary().filter(node -> !node.equals(primary)).isPresent());
-    }
-
-    public static void stopProcesses(LocalCluster cluster, String node, String title) {
-        cluster.processes(node).postgres().stream()
-                .filter(pid -> NodeProcesses.commandLine(pid).contains(title))
-                .forEach(pid -> NodeProcesses.signal("STOP", pid));
     }
 
     /** Gives the stopped node a pg_rewind that never finishes, so that the test cannot miss it. */

@@ -73,7 +73,7 @@ class RejoinRelationsIT {
         cluster.succeed("psql", damaged, "-c", "CHECKPOINT");
         Files.delete(cluster.data(damaged).resolve(file));
 
-        RejoinFaultsIT.crashWithUnsentWal(cluster, old);
+        cluster.crashWithUnsentWal(old);
         cluster.start(old);
         cluster.awaitHealthy(STEP);
 
@@ -118,7 +118,7 @@ class RejoinRelationsIT {
             if (round % 3 != 0) {
                 cluster.queryPrimary("CHECKPOINT");
             }
-            RejoinFaultsIT.crashWithUnsentWal(cluster, old);
+            cluster.crashWithUnsentWal(old);
             awaitWork();
             AgentLog log = AgentLog.of(cluster.node(old));
             cluster.start(old);

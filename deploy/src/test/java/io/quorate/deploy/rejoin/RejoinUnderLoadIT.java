@@ -75,7 +75,7 @@ class RejoinUnderLoadIT {
         AgentLog log = AgentLog.of(cluster.node(former));
         List<AgentLog> all =
                 cluster.names().stream().map(cluster::node).map(AgentLog::of).toList();
-        RejoinFaultsIT.crashWithUnsentWal(cluster, former);
+        cluster.crashWithUnsentWal(former);
         load.keepRunning();
         long start = System.nanoTime();
         cluster.start(former);

@@ -12,10 +12,10 @@ import io.quorate.deploy.harness.LocalCluster;
 import io.quorate.deploy.harness.LogicalSlots;
 import io.quorate.deploy.harness.MeasurementTable;
 import io.quorate.deploy.harness.NodeProcesses;
+import io.quorate.deploy.harness.Routes;
 import io.quorate.deploy.harness.ServerProbe;
 import io.quorate.deploy.harness.Subscriber;
 import io.quorate.deploy.harness.Waiting;
-import io.quorate.deploy.routing.HttpIT;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -90,7 +90,7 @@ class DebeziumIT {
                 List.of(
                         "-db",
                         "-f",
-                        HttpIT.configureHaproxy(cluster, folder, port, FreePorts.next())
+                        Routes.configureHaproxy(cluster, folder, port, FreePorts.next())
                                 .toString()));
         try (ServerProbe probe = new ServerProbe(cluster.jdbcUrlAt(port, Subscriber.TIMEOUT))) {
             Waiting.until("HAProxy leads to the primary", Subscriber.TIMEOUT, probe::isWritable, haproxy::describe);

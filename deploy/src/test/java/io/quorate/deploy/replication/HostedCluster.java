@@ -9,7 +9,6 @@ import io.quorate.deploy.harness.Incident;
 import io.quorate.deploy.harness.LocalCluster;
 import io.quorate.deploy.harness.ObservedCluster;
 import io.quorate.deploy.harness.ProgramRun;
-import io.quorate.deploy.membership.InvitationIT;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,9 +57,7 @@ record HostedCluster(FreshHosts machines, String name, List<String> hosts) imple
         assertThat(init.exitCode()).as(init.output()).isZero();
         machines.startService(hosts.get(0));
         for (int i = 1; i < hosts.size(); i++) {
-            assertThat(machines.type(
-                                    hosts.get(i),
-                                    InvitationIT.joinCommands(init).get(i - 1))
+            assertThat(machines.type(hosts.get(i), FreshHosts.joinCommands(init).get(i - 1))
                             .checkedOutput())
                     .isNotEmpty();
             machines.startService(hosts.get(i));

@@ -1,7 +1,6 @@
 package io.quorate.deploy.replication;
 
-import static io.quorate.deploy.membership.InvitationIT.joinCommands;
-import static io.quorate.deploy.membership.InvitationIT.joins;
+import static io.quorate.deploy.harness.FreshHosts.joinCommands;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -29,13 +28,13 @@ class ReadReplicaIT {
                     "quorate-agent init demo n1=%s n2=%s n3=%s --site n1=west,n2=east,n3=third"
                             .formatted(hosts.address("n1"), hosts.address("n2"), hosts.address("n3"))));
             hosts.startService("n1");
-            joins(hosts, "n2", lines.get(0));
-            joins(hosts, "n3", lines.get(1));
+            hosts.join("n2", lines.get(0));
+            hosts.join("n3", lines.get(1));
             hosts.awaitHealthy(2, TIMEOUT);
 
             String add =
                     "clusterctl member add r1 --non-voting --site third --upstream n3 --host " + hosts.address("r1");
-            joins(hosts, "r1", joinCommands(hosts.type("n1", add)).get(0));
+            hosts.join("r1", joinCommands(hosts.type("n1", add)).get(0));
             hosts.await(
                     "r1 streams from n3",
                     TIMEOUT,

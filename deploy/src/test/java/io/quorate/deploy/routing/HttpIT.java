@@ -29,7 +29,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -38,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests real agents with the real HAProxy and Prometheus, using the configurations that Quorate provides. */
 @Tag("slow")
 @ExtendWith(SharedCluster.class)
-public class HttpIT {
+class HttpIT {
     private static final Path DEPLOY = LocalCluster.SCRIPTS.resolveSibling(".").normalize();
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     /** Allows for a few health checks, 1 to 3 s apart, on a busy machine. */
@@ -59,7 +58,7 @@ public class HttpIT {
         LocalCluster cluster = incident.cluster();
         int writes = FreePorts.next();
         int reads = FreePorts.next();
-        Path file = configureHaproxy(cluster, directory, writes, reads);
+        Path file = Routes.configureHaproxy(cluster, directory, writes, reads);
         try (ExternalProgram haproxy =
                 ExternalProgram.start("haproxy", directory, List.of("-db", "-f", file.toString()))) {
             awaitRole(haproxy, cluster, writes, PRIMARY);
@@ -88,7 +87,7 @@ public class HttpIT {
         LocalCluster cluster = incident.cluster();
         String primary = incident.primary();
         int writes = FreePorts.next();
-        Path file = configureHaproxy(cluster, directory, writes, FreePorts.next());
+        Path file = Routes.configureHaproxy(cluster, directory, writes, FreePorts.next());
         cluster.succeed("clusterctl", "pause");
         try (ExternalProgram haproxy =
                         ExternalProgram.start("haproxy", directory, List.of("-db", "-f", file.toString()));
@@ -116,7 +115,7 @@ public class HttpIT {
         Path settings = cluster.node(standbys.get(0)).resolve("state/postgresql.user.conf");
         String original = Files.readString(settings);
         int reads = FreePorts.next();
-        Path file = configureHaproxy(cluster, directory, FreePorts.next(), reads, "--fallback-to-primary");
+        Path file = Routes.configureHaproxy(cluster, directory, FreePorts.next(), reads, "--fallback-to-primary");
         try (ExternalProgram haproxy =
                 ExternalProgram.start("haproxy", directory, List.of("-db", "-f", file.toString()))) {
             awaitRole(haproxy, cluster, reads, STANDBY);
@@ -190,7 +189,7 @@ public class HttpIT {
             Path authority = cluster.node("n1").resolveSibling("secrets/authority.pem");
             int writes = FreePorts.next();
             int queries = FreePorts.next();
-            Path balancer = configureHaproxy(cluster, directory, writes, FreePorts.next());
+            Path balancer = Routes.configureHaproxy(cluster, directory, writes, FreePorts.next());
             Path scraper = Files.writeString(directory.resolve("prometheus.yml"), """
                     scrape_configs:
                       - job_name: quorate
@@ -230,23 +229,6 @@ public class HttpIT {
             text = text.replace("127.0.0.1:584" + node.substring(1), "127.0.0.1:" + cluster.httpPort(node));
         }
         return Files.writeString(directory.resolve("prometheus.yml"), text);
-    }
-
-    public static Path configureHaproxy(LocalCluster cluster, Path directory, int writes, int reads, String... options)
-            throws IOException {
-        String text = cluster.succeed(
-                        "clusterctl",
-                        Stream.concat(
-                                        Stream.of(
-                                                "haproxy",
-                                                "--primary=127.0.0.1:" + writes,
-                                                "--standbys=127.0.0.1:" + reads),
-                                        Stream.of(options))
-                                .toArray(String[]::new))
-                .stdout();
-        return Files.writeString(
-                directory.resolve("haproxy.cfg"),
-                Routes.withoutHaproxyUser(text).replace("/etc/haproxy", cluster.directory + "/secrets"));
     }
 
     /**

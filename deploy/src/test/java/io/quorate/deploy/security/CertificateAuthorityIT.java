@@ -10,7 +10,6 @@ import io.quorate.deploy.harness.LocalCluster;
 import io.quorate.deploy.harness.MeasurementTable;
 import io.quorate.deploy.harness.ProgramRun;
 import io.quorate.deploy.harness.ServerAccount;
-import io.quorate.deploy.membership.MembershipIT;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,8 +41,8 @@ class CertificateAuthorityIT {
             List<String> newcomers = List.of(join(cluster), join(cluster), join(cluster));
             cluster.await(
                     "the new ones stream", TIMEOUT, now -> newcomers.stream().allMatch(now::isStreaming));
-            MembershipIT.leave(cluster, incident.standbys().get(1));
-            MembershipIT.leave(cluster, incident.primary());
+            cluster.leave(incident.standbys().get(1));
+            cluster.leave(incident.primary());
             assertThat(cluster.status().primary())
                     .hasValueSatisfying(primary -> assertThat(newcomers).contains(primary));
 
