@@ -1,8 +1,9 @@
 package io.quorate.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Needs;
+import io.quorate.consensus.needs.Requires;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the {@code install.sh} of the distribution archive by installing into a temporary directory. */
+@Requires(root = true)
 class InstallScriptTest {
     private static final Path SOURCES =
             Path.of(System.getProperty("basedir", "")).resolve("src/main");
@@ -27,10 +29,7 @@ class InstallScriptTest {
 
     @BeforeEach
     void create_the_target_root() throws IOException {
-        assumeTrue("root".equals(System.getProperty("user.name")), "installing requires root");
-        assumeTrue(
-                CommandRun.of(Map.of(), List.of("id", "postgres")).exitCode() == 0,
-                "this machine has no user postgres");
+        Needs.require(CommandRun.of(Map.of(), List.of("id", "postgres")).exitCode() == 0, "the user postgres");
         system = Files.createDirectory(folder.toRealPath().resolve("system"));
     }
 

@@ -1,8 +1,8 @@
 package io.quorate.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Requires;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -172,10 +172,10 @@ class LauncherTest {
     }
 
     @Test
+    @Requires(root = true)
     void a_class_archive_owned_by_another_user_is_not_used() throws IOException {
         Path record = record("clusterctl");
         environment.put("JAVA_HOME", java("17.0.15"));
-        assumeTrue("root".equals(System.getProperty("user.name")), "only root can change the owner of a file");
         for (Path path : List.of(record, record.resolveSibling(""), home)) {
             Files.setAttribute(path, "unix:uid", UNPRIVILEGED_UID);
             assertThat(start("clusterctl").output()).as(path.toString()).doesNotContain("SharedArchiveFile");
@@ -205,8 +205,8 @@ class LauncherTest {
 
     @ParameterizedTest
     @CsvSource({"postgres, true", "nobody, false"})
+    @Requires(root = true)
     void only_postgres_uses_the_installed_class_archive_of_the_agent(String user, boolean isUsed) throws IOException {
-        assumeTrue("root".equals(System.getProperty("user.name")), "only root can switch to another user");
         Path record = record("agent");
         environment.put("JAVA_HOME", java("17.0.15"));
         assertThat(CommandRun.of(environment, List.of("chmod", "-R", "go+rX", folder.toString())))

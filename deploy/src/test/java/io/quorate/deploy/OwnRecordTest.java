@@ -2,8 +2,8 @@ package io.quorate.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Requires;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -154,8 +154,8 @@ class OwnRecordTest {
     }
 
     @Test
+    @Requires(root = true)
     void does_not_create_or_use_an_archive_in_the_home_of_another_user() throws IOException {
-        assumeTrue("root".equals(System.getProperty("user.name")), "only root can change the owner of a directory");
         status();
         assertThat(status()).contains("SharedArchiveFile");
         Files.setAttribute(cache, "unix:uid", UNPRIVILEGED_UID);

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Follows the instructions in {@code deploy/compose/README.md}, with its own names, ports and network. */
 @Tag("chaos-smoke")
 @Tag("slow")
+@Tag("installation")
 class ComposeIT {
     private static final Path FILE = Path.of("../deploy/compose/compose.yaml");
     private static final String PREFIX = "compose" + ProcessHandle.current().pid();

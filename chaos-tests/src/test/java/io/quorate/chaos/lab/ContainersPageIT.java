@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("chaos-smoke")
 @Tag("slow")
+@Tag("installation")
 class ContainersPageIT {
     private static final Path PAGE = Path.of("../deploy/docs/install/containers.md");
     private static final Pattern BLOCK = Pattern.compile("```\\n(.*?)```", Pattern.DOTALL);

@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("chaos")
 @TestInstance(Lifecycle.PER_CLASS)
 @Timeout(1800)
+@Tag("maintenance")
 class DayIT {
     private static final int ACTS = Integer.getInteger("chaos.acts", 12);
     /** Runs with a host failure have fewer actions, because a host failure takes longer than an action. */

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("chaos")
 @TestInstance(Lifecycle.PER_CLASS)
 @Timeout(900)
+@Tag("degradation")
 class DegradedHostIT {
     /** Shorter than every fault, so writes that resume only after the fault fail the run. */
     private static final Duration LONGEST_OUTAGE = Duration.ofSeconds(20);

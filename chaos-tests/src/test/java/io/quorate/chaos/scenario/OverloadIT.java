@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("chaos")
 @TestInstance(Lifecycle.PER_CLASS)
 @Timeout(600)
+@Tag("degradation")
 class OverloadIT {
     private static final int SESSIONS = Integer.parseInt(System.getProperty("chaos.overload.sessions", "300"));
 

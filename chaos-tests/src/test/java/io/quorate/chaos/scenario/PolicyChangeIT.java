@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Timeout;
 /** Changes the policy within a second of a lost host. The test has its own lab, because the changes stay in effect. */
 @Tag("chaos")
 @Timeout(1500)
+@Tag("maintenance")
 class PolicyChangeIT {
     /** Longer than every lease below, so that a lost primary is replaced. */
     private static final Duration HOLD = Duration.ofSeconds(20);

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("chaos")
 @Tag("slow")
 @Timeout(600)
+@Tag("fencing")
 class RedIT {
     private static final Duration HOLD = Duration.ofSeconds(20);
 

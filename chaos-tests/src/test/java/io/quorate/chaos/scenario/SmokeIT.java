@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("chaos-smoke")
 @TestInstance(Lifecycle.PER_CLASS)
 @Timeout(600)
+@Tag("failover")
 class SmokeIT {
     /**
      * Twice the lease duration, which is long enough for the lease to expire, for another node to take over, and for

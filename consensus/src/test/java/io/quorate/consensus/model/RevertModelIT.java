@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Tag;
 
 /** Checks the model in which a whole node is reverted to a snapshot. */
 @Tag("slow")
+@Tag("model")
 class RevertModelIT extends SlowModelChecks {
     /** The situations that each configuration must reach. */
     private static final Set<String> SITUATIONS = Set.of(

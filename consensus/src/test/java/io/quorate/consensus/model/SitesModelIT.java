@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Tag;
  * checksum in {@code verdict.txt}.
  */
 @Tag("slow")
+@Tag("model")
 class SitesModelIT extends SlowModelChecks {
     /** The configurations, each with the situations that it must reach. */
     private static final Map<String, Set<String>> CONFIGURATIONS = Map.of(

@@ -6,6 +6,7 @@ import org.junit.jupiter.api.Tag;
 
 /** Checks the model with eager failover. */
 @Tag("slow")
+@Tag("model")
 class EagerModelIT extends SlowModelChecks {
     private static final String GRANT = "an epoch is granted while another lease runs";
     private static final String TAKEN_BACK = "a promise binds no more";

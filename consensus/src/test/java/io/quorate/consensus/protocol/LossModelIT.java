@@ -6,6 +6,7 @@ import org.junit.jupiter.api.Tag;
 
 /** Checks the model in which one node loses flushed WAL. */
 @Tag("slow")
+@Tag("model")
 class LossModelIT extends SlowModelChecks {
     /** The situations that each configuration must reach. */
     private static final Set<String> SITUATIONS = Set.of(

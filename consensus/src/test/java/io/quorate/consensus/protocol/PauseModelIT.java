@@ -6,6 +6,7 @@ import org.junit.jupiter.api.Tag;
 
 /** Checks the model of a pause, and of the declaration that the host of a paused primary is off. */
 @Tag("slow")
+@Tag("model")
 class PauseModelIT extends SlowModelChecks {
     private static final Set<String> SITUATIONS =
             Set.of("a renewal overtakes a declaration", "two servers are writable after a false declaration");

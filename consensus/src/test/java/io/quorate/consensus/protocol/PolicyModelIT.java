@@ -6,6 +6,7 @@ import org.junit.jupiter.api.Tag;
 
 /** Checks the model with changes of the policy. */
 @Tag("slow")
+@Tag("model")
 class PolicyModelIT extends SlowModelChecks {
     private static final String GRANT = "an epoch is granted during a change";
     private static final String REVERTED = "a pending change is reverted";

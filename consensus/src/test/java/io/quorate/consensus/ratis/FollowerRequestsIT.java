@@ -43,6 +43,7 @@ import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,6 +53,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Tests one real follower, node-a. The test sends the requests of the other two voters, each on a new gRPC stream. */
+@Tag("membership")
 class FollowerRequestsIT {
     private static final Logger LOG = LoggerFactory.getLogger(FollowerRequestsIT.class);
     private static final int ROUNDS = Integer.getInteger("raft.rounds", 3000);

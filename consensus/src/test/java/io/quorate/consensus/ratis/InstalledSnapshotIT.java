@@ -6,16 +6,16 @@ import static io.quorate.consensus.model.ClusterStates.NODE_C;
 import static io.quorate.consensus.model.ClusterStates.data;
 import static io.quorate.consensus.ratis.RatisNodes.NODES;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.log.LogHealth;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.needs.Requires;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,6 +23,10 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that a snapshot from the leader survives a power loss, because the log that it replaces is gone. The test is
  * skipped where no disk can be mounted.
  */
+@Tag("damage")
+@Requires(
+        root = true,
+        tools = {"e2fsprogs", "xfsprogs"})
 class InstalledSnapshotIT {
     @TempDir
     static Path root;
@@ -34,9 +38,6 @@ class InstalledSnapshotIT {
 
     @Test
     void a_node_that_loses_power_after_it_was_sent_a_snapshot_starts_again() throws Exception {
-        Optional<String> obstacle = PowerlessDisk.obstacle();
-        obstacle.ifPresent(why -> System.out.println("InstalledSnapshotIT is skipped: " + why));
-        assumeTrue(obstacle.isEmpty());
         try (PowerlessDisk disk = PowerlessDisk.in(root.resolve("power"));
                 RatisNodes nodes = new RatisNodes(root, RatisNodes.SOON_PURGED)) {
             nodes.startAll(NODES);

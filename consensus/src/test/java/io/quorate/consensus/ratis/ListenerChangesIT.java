@@ -20,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that adding a member does not disconnect the read replicas, which are Raft listeners, from the Raft log. */
+@Tag("sites")
 class ListenerChangesIT {
     @TempDir
     static Path root;

@@ -9,9 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /**
  * A file system in an image file that can simulate a power loss, which discards all unflushed writes. It requires root
@@ -26,18 +24,6 @@ final class PowerlessDisk implements AutoCloseable {
     private PowerlessDisk(Path image, Path mount) {
         this.image = image;
         this.mount = mount;
-    }
-
-    /** Returns the reason why such a disk is not available on this machine, if any. */
-    static Optional<String> obstacle() {
-        if (!"root".equals(System.getProperty("user.name"))) {
-            return Optional.of("only root can mount a disk");
-        }
-        return Stream.of("mkfs.ext4", "xfs_io")
-                .filter(program ->
-                        !run(List.of("sh", "-c", "command -v " + program)).isDone())
-                .findFirst()
-                .map(program -> program + " is missing");
     }
 
     static PowerlessDisk in(Path directory) throws IOException {

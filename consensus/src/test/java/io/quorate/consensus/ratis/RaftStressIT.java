@@ -32,6 +32,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -42,6 +43,7 @@ import org.slf4j.LoggerFactory;
  * Writes to real Raft logs during faults, and checks the result with {@link AppliedHistory}. Each round runs every kind
  * of fault in a random order, and then all nodes must catch up. The seed determines the faults, but not the timing.
  */
+@Tag("membership")
 class RaftStressIT {
     private static final Logger LOG = LoggerFactory.getLogger(RaftStressIT.class);
     private static final long SEED = Long.getLong("raft.stress.seed", System.nanoTime());

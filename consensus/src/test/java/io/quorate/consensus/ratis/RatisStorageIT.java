@@ -32,10 +32,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the Raft storage on disk: its size stays bounded, and torn, corrupt or missing files are handled. */
+@Tag("damage")
 class RatisStorageIT {
     private static final int SNAPSHOT_THRESHOLD = 200;
     private static final int SEGMENT_BYTES = 64 << 10;

@@ -21,6 +21,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that the latest snapshot, whether taken locally or received from the leader, locks out older agents that could
  * not interpret the Raft log.
  */
+@Tag("upgrade")
 class StoredFormatIT {
     private static final int LATEST = ClusterState.FORMAT_VERSION;
 

@@ -28,10 +28,12 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that an added member becomes a Raft voter, and that a removed member stops being one. */
+@Tag("membership")
 class VoterChangesIT {
     private static final Epoch EPOCH = new Epoch(1);
     private static final ClusterCommand RENEWAL =

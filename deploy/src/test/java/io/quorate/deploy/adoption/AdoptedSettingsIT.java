@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
  * Verifies that the configuration that a server had before adoption applies on every node, including the next primary.
  */
 @Tag("slow")
+@Tag("adoption")
 class AdoptedSettingsIT {
     private static final int NODES = 3;
 

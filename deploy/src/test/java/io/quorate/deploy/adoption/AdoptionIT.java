@@ -17,6 +17,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the full lifecycle of an existing database: adoption into a cluster, a failover, and detaching it again. */
+@Tag("adoption")
+@Tag("versions")
 class AdoptionIT {
     private static final int NODES = 3;
     private static final Duration REPLAYED = Duration.ofSeconds(30);

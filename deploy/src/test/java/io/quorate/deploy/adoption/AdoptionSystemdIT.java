@@ -4,6 +4,7 @@ import static io.quorate.deploy.adoption.DebianWorkload.HOST;
 import static io.quorate.deploy.adoption.DebianWorkload.SERVER_LOG;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.ClusterStatus;
 import io.quorate.deploy.harness.ProgramRun;
 import io.quorate.deploy.harness.SystemdHosts;
@@ -18,6 +19,8 @@ import org.junit.jupiter.api.Test;
  * and Quorate is installed from its packages.
  */
 @Tag("slow")
+@Tag("adoption")
+@Requires(namespaces = true)
 class AdoptionSystemdIT {
     private static final int RESTARTS = 20;
     private static final String HEALTHY = "clusterctl wait --for healthy --timeout 5min";

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests an operator's script that detaches a cluster and continues immediately. */
 @Tag("slow")
+@Tag("adoption")
 class HurriedOwnerIT {
     private static final Duration SOON = Duration.ofSeconds(90);
 

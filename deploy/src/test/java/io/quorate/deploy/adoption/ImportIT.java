@@ -8,11 +8,13 @@ import io.quorate.deploy.harness.SharedCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests that the commands printed by {@code quorate-agent import} can be run in a shell unchanged. */
 @ExtendWith(SharedCluster.class)
+@Tag("adoption")
 class ImportIT {
     private static final String PATRONI = """
             scope: batman

@@ -2,6 +2,7 @@ package io.quorate.deploy.adoption;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.benchmark.ComparedCluster;
 import io.quorate.deploy.benchmark.PatroniCluster;
 import io.quorate.deploy.benchmark.PatroniHost;
@@ -30,6 +31,8 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the migrations that {@link MigrationPageIT} does not cover, with real Patroni and repmgr clusters, while a client writes. */
 @Tag("slow")
+@Tag("adoption")
+@Requires(namespaces = true, tools = "repmgr")
 class MigrationIT {
     private static final List<String> OLD = ComparedCluster.NODES;
     private static final List<String> NEW = List.of("new1", "new2", "new3");

@@ -4,6 +4,7 @@ import static io.quorate.deploy.adoption.MigrationSource.PASSWORD;
 import static io.quorate.deploy.adoption.MigrationSource.psql;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.ManualPage;
 import io.quorate.deploy.harness.ProgramRun;
 import io.quorate.deploy.harness.SystemdHosts;
@@ -31,6 +32,8 @@ import org.junit.jupiter.api.Test;
  * publisher write. It prints the output of each command, and the write outages.
  */
 @Tag("slow")
+@Tag("adoption")
+@Requires(namespaces = true)
 class MigrationPageIT {
     private static final List<String> ALL = List.of("db1", "db2", "db3", "db4", "db5", "db6");
     private static final List<String> NEW = ALL.subList(3, 6);

@@ -2,6 +2,7 @@ package io.quorate.deploy.adoption;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.ManualPage;
 import io.quorate.deploy.harness.SystemdHosts;
 import java.io.IOException;
@@ -16,6 +17,8 @@ import org.junit.jupiter.api.Test;
  * and back.
  */
 @Tag("slow")
+@Tag("adoption")
+@Requires(namespaces = true)
 class PatroniSystemdIT {
     private static final List<String> STANDBYS = List.of("db2", "db3");
     private static final String PATRONICTL = "patronictl -c /etc/patroni/config.yml ";

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests detaching a cluster, after which its data runs as one standalone PostgreSQL server. */
 @Tag("slow")
+@Tag("adoption")
 class ReleaseIT {
     private static final Duration LATEST_FORMAT = Duration.ofSeconds(60);
     private static final Duration SOON = Duration.ofSeconds(60);

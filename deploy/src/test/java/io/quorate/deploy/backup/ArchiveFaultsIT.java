@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Test;
  * {@code -Dseed=}, and the seed is printed.
  */
 @Tag("slow")
+@Tag("backup")
 class ArchiveFaultsIT {
     private static final int FAULTS = Integer.getInteger("archive.faults", 20);
     private static final int TIMES = 5;

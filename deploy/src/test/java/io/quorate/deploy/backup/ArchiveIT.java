@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests restores by a DBA who uses only pgBackRest and knows nothing about reserved timelines or the fence. */
 @Tag("slow")
+@Tag("backup")
 class ArchiveIT {
     private static final String TABLE = "written";
     private static final int ROWS = 100;

@@ -17,12 +17,15 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests backups with pgBackRest end to end: from setup to a verified backup, and from a dropped table back to a healthy
  * cluster.
  */
+@Tag("backup")
+@Tag("versions")
 class BackupIT {
     private static final Duration CLONE_TIMEOUT = Duration.ofMinutes(2);
 

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
  * backup.
  */
 @Tag("slow")
+@Tag("backup")
 class RepositoryFaultsIT {
     private static final Duration LONG = Duration.ofMinutes(2);
     private static final int CRITICAL = 2;

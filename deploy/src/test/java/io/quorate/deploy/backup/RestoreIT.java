@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests restores under adverse conditions. {@link BackupIT} covers the normal case. */
 @Tag("slow")
+@Tag("restore")
 class RestoreIT {
     private static final Duration LONG = Duration.ofMinutes(3);
     private static final String ROWS = "SELECT string_agg(id::text, ' ' ORDER BY id) FROM t";

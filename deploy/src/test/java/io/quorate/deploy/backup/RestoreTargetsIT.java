@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
  * repository.
  */
 @Tag("slow")
+@Tag("restore")
 class RestoreTargetsIT {
     private static final Duration LONG = Duration.ofMinutes(3);
     private static final String ROWS = "SELECT string_agg(id::text, ' ' ORDER BY id) FROM t";

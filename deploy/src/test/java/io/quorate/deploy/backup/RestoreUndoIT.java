@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests repeated restores and undoing them. The data that each restore retains must stay complete. */
 @Tag("slow")
+@Tag("restore")
 class RestoreUndoIT {
     private static final Duration LONG = Duration.ofMinutes(3);
     private static final String ROWS = "SELECT string_agg(id::text, ' ' ORDER BY id) FROM t";

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests {@code clusterctl restore} in clusters in which no node can become primary. */
 @Tag("slow")
+@Tag("restore")
 class RestoreWithoutPrimaryIT {
     private static final Duration LONG = Duration.ofMinutes(2);
     private static final String ROWS = "SELECT string_agg(id::text, ' ' ORDER BY id) FROM t";

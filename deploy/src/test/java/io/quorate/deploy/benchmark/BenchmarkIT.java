@@ -51,6 +51,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 @EnabledIfSystemProperty(named = "benchmark.output", matches = ".+")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.MethodName.class)
+@Tag("benchmark")
 class BenchmarkIT {
     static final int ROUNDS = Integer.getInteger("benchmark.rounds", 10);
     private static final List<String> PARTS =

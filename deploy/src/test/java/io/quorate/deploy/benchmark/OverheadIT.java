@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("slow")
 @EnabledIfSystemProperty(named = "overhead.output", matches = ".+")
+@Tag("benchmark")
 class OverheadIT {
     private static final String COLUMNS = String.format("%10s %10s %7s", "with", "without", "ratio");
     private static final double PART_OF_SATURATION = 0.7;

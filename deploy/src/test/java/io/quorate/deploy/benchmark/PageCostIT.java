@@ -2,6 +2,7 @@ package io.quorate.deploy.benchmark;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.ClusterShape;
 import io.quorate.deploy.harness.LocalCluster;
 import io.quorate.deploy.harness.PairedMeasurements;
@@ -20,6 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Measures and prints the cost of the status page, both for the primary's agent and for the browser. */
 @Tag("slow")
+@Tag("benchmark")
+@Requires(tools = "chromium")
 class PageCostIT {
     private static final int PAGES = 10;
     private static final int PAIRS = 5;

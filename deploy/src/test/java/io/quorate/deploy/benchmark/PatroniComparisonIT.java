@@ -3,6 +3,7 @@ package io.quorate.deploy.benchmark;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.ClusterShape;
 import io.quorate.deploy.harness.NetworkedCluster;
 import io.quorate.deploy.harness.NodeNetwork;
@@ -29,6 +30,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 @EnabledIfSystemProperty(named = "benchmark.output", matches = ".+")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("benchmark")
+@Requires(
+        namespaces = true,
+        tools = {"gcc", "iptables", "tini"})
 class PatroniComparisonIT {
     private final BenchmarkReport report = new BenchmarkReport();
 

@@ -1,15 +1,14 @@
 package io.quorate.deploy.degradation;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.Answer;
 import io.quorate.deploy.harness.ClusterShape;
 import io.quorate.deploy.harness.ClusterStatus;
 import io.quorate.deploy.harness.Incident;
 import io.quorate.deploy.harness.InsertLoad;
 import io.quorate.deploy.harness.NetworkedCluster;
-import io.quorate.deploy.harness.NodeNetwork;
 import io.quorate.deploy.harness.ProgramRun;
 import io.quorate.deploy.harness.Routes;
 import io.quorate.deploy.harness.ServerProbe;
@@ -21,21 +20,18 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Blocks the primary's PostgreSQL port while an application writes through PgBouncer. Requires root. */
 @Tag("slow")
+@Tag("degradation")
+@Requires(
+        namespaces = true,
+        tools = {"haproxy", "iptables"})
 class BlockedPortIT {
     private static final Duration MAX_OUTAGE = Duration.ofSeconds(20);
     private static final String DROP = "-A INPUT -i eth0 -p tcp --dport 5432 -j DROP";
-
-    @BeforeEach
-    void requireNamespaces() {
-        Optional<String> obstacle = NodeNetwork.obstacle();
-        assumeTrue(obstacle.isEmpty(), obstacle.orElse(""));
-    }
 
     @Test
     void three_data_nodes_fail_over_once_and_then_name_the_commands() throws IOException, SQLException {

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests each outcome of damage to the state directory, with two data nodes and a witness. */
 @Tag("slow")
+@Tag("damage")
 class DamagedStateIT {
     /** The files that the operator edits, and those that are checked together with the Raft directory. */
     private static final Pattern OTHER_FILES = Pattern.compile(".*(\\.user\\.conf|/initialised|/raft-[a-z]+)");

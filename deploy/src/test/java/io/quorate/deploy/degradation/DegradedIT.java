@@ -1,14 +1,13 @@
 package io.quorate.deploy.degradation;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.ClusterShape;
 import io.quorate.deploy.harness.ClusterStatus;
 import io.quorate.deploy.harness.InsertLoad;
 import io.quorate.deploy.harness.NetworkedCluster;
-import io.quorate.deploy.harness.NodeNetwork;
 import io.quorate.deploy.harness.NodeProcesses;
 import io.quorate.deploy.harness.Routes;
 import io.quorate.deploy.harness.ServerProbe;
@@ -22,7 +21,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -32,16 +30,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Degrades one host of three while an application writes through PgBouncer. Requires root. */
 @Tag("slow")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
+@Tag("degradation")
+@Requires(
+        namespaces = true,
+        tools = {"gcc", "haproxy", "iptables"})
 class DegradedIT {
     private static final Duration NAMED = Duration.ofSeconds(30);
     private static final Duration RECOVERED = Duration.ofMinutes(3);
     private static final Duration SAMPLE = Duration.ofSeconds(5);
     private static final String DROP = " INPUT -i eth0 -j DROP";
-
-    @BeforeEach
-    void requireNamespaces() {
-        assumeTrue(NodeNetwork.obstacle().isEmpty(), "network namespaces are not available");
-    }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})

@@ -1,8 +1,8 @@
 package io.quorate.deploy.degradation;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.ClusterStatus;
 import io.quorate.deploy.harness.DataIncarnation;
 import io.quorate.deploy.harness.LocalCluster;
@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** Fills the volumes of a cluster. Each node has one tmpfs for its data, its Raft log, its state and its logs. Needs root. */
 @Tag("slow")
+@Tag("degradation")
 class FullDiskIT {
     private static final Duration TIMEOUT = LocalCluster.STARTUP_TIMEOUT;
     private static final long MB = 1 << 20;
@@ -26,8 +27,8 @@ class FullDiskIT {
     private final List<Path> mounted = new ArrayList<>();
 
     @Test
+    @Requires(root = true)
     void full_volumes_are_reported_and_stop_no_agent() throws IOException {
-        assumeTrue("root".equals(System.getProperty("user.name")), "mounts small volumes");
         try (LocalCluster cluster = LocalCluster.up(3, Map.of())) {
             try {
                 moveToSmallVolumes(cluster);

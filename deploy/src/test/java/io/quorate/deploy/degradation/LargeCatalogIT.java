@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Timeout;
  * {@code -Dlarge.databases} databases that together have {@code -Dlarge.relations} tables.
  */
 @Tag("slow")
+@Tag("degradation")
 class LargeCatalogIT {
     private static final int DATABASES = LargeDatabase.count("large.databases", 5);
     private static final int RELATIONS = LargeDatabase.count("large.relations", 2000);

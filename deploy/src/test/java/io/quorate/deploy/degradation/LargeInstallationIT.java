@@ -59,6 +59,7 @@ import org.junit.jupiter.api.Timeout;
  * The full size needs about 12 GB of disk space and 10 GB of memory.
  */
 @Tag("slow")
+@Tag("degradation")
 class LargeInstallationIT {
     private static final Duration WINDOW = Duration.ofSeconds(LargeDatabase.count("large.seconds", 30));
     private static final Duration STEP = Duration.ofMinutes(15);

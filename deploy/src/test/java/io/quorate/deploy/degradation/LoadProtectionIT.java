@@ -1,8 +1,8 @@
 package io.quorate.deploy.degradation;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Needs;
 import io.quorate.deploy.harness.Incident;
 import io.quorate.deploy.harness.LocalCluster;
 import io.quorate.deploy.harness.SharedCluster;
@@ -11,11 +11,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Checks the control groups of real nodes. The overload scenario in containers checks their effect. */
 @ExtendWith(SharedCluster.class)
+@Tag("degradation")
 class LoadProtectionIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final String UNPROTECTED = "the agent is not protected from PostgreSQL's CPU load";
@@ -38,7 +40,7 @@ class LoadProtectionIT {
 
     @Test
     void a_server_that_shares_the_agents_group_is_reported_and_moved_to_its_own(Incident incident) throws IOException {
-        assumeTrue(LocalCluster.hasControlGroups(), "only root can create control groups");
+        Needs.require(LocalCluster.hasControlGroups(), "permission to create control groups");
         LocalCluster cluster = incident.cluster();
         String node = incident.standbys().get(0);
         long postmaster = cluster.processes(node).postmaster();

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Damages the Raft files of real nodes, and checks that every row survives without a clone. */
+@Tag("damage")
 class RaftRepairIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final String REPAIRED = "rejoins under a new Raft identity";

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** Takes a cluster to the transaction ID wraparound limit, changes its primary there, and repairs it. */
 @Tag("slow")
+@Tag("degradation")
 class RefusingPrimaryIT {
     private static final Duration TIMEOUT = LocalCluster.STARTUP_TIMEOUT;
     private static final String CAUSE = "PostgreSQL refuses writes to avoid transaction ID wraparound";

@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Reverts the whole disk of one node to a snapshot, and looks for the rows that were acknowledged since. */
 @Tag("slow")
+@Tag("damage")
 class RevertedNodeIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 

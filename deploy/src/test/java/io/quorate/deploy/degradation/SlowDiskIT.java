@@ -1,8 +1,8 @@
 package io.quorate.deploy.degradation;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Needs;
 import io.quorate.deploy.harness.Answer;
 import io.quorate.deploy.harness.ClusterStatus;
 import io.quorate.deploy.harness.InsertLoad;
@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
  * {@code blkio} controller of cgroup v1, a temporary directory on a block device, 5 GB of memory and 8 GB of disk space.
  */
 @Tag("slow")
+@Tag("degradation")
 class SlowDiskIT {
     private static final Path BLKIO = Path.of("/sys/fs/cgroup/blkio");
     private static final long BYTES_PER_SECOND = 15 << 20;
@@ -39,7 +40,7 @@ class SlowDiskIT {
 
     @Test
     void a_switchover_succeeds_and_clients_write_during_its_checkpoint() throws IOException, SQLException {
-        assumeTrue(Files.isWritable(BLKIO.resolve("cgroup.procs")), "needs root and the blkio controller of cgroup v1");
+        Needs.require(Files.isWritable(BLKIO.resolve("cgroup.procs")), "root and the blkio controller of cgroup v1");
         try (LocalCluster cluster = LocalCluster.up(3, Map.of())) {
             cluster.succeed(
                     "clusterctl",
@@ -131,7 +132,7 @@ class SlowDiskIT {
         long number = (Long) Files.getAttribute(directory, "unix:dev");
         Path device = Path.of(
                 "/sys/dev/block", ((number >> 8) & 0xfff) + ":" + ((number & 0xff) | ((number >> 12) & 0xfff00)));
-        assumeTrue(Files.exists(device), "needs a temporary directory on a block device");
+        Needs.require(Files.exists(device), "a temporary directory on a block device");
         Path disk =
                 Files.exists(device.resolve("partition")) ? device.toRealPath().resolve("..") : device;
         return Files.readString(disk.resolve("dev")).strip();

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 
 /** Checks that crashes of PostgreSQL do not cost the cluster its standbys, and that a restart in place does not delay a failover indefinitely. */
 @Tag("slow")
+@Tag("failover")
 class CrashRestartIT {
     private static final int CRASHES = 10;
 

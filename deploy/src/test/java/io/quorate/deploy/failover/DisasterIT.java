@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests recovery after every process on every node is killed and only some nodes come back. */
 @Tag("endurance")
 @ExtendWith(SharedCluster.class)
+@Tag("failover")
 class DisasterIT {
     private static final Duration PHASE = Duration.ofSeconds(6);
 

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
  * machine.
  */
 @Tag("slow")
+@Tag("failover")
 class EagerFailoverIT {
     private static final Duration LEASE = Duration.ofSeconds(30);
     private static final ClusterShape SHAPE = new ClusterShape(3, false, Map.of(), true);

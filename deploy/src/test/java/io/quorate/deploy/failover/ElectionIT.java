@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.ArgumentsSource;
 /** Tests which node may become primary when the nodes have different amounts of WAL, and when no node may. */
 @Tag("endurance")
 @ExtendWith(SharedCluster.class)
+@Tag("failover")
 class ElectionIT {
     /** An election waits at most 5 s for a node that has not reported. */
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(6);

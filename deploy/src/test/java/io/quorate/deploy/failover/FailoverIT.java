@@ -32,6 +32,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * the measurements.
  */
 @ExtendWith(SharedCluster.class)
+@Tag("failover")
+@Tag("versions")
 class FailoverIT {
     /** The default of {@code lease.duration}, which the files written by {@code up} use. */
     private static final Duration LEASE = Duration.ofSeconds(6);

@@ -33,6 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that the commits on the other nodes survive when the storage of one node loses flushed WAL. */
+@Tag("failover")
 class LostWalIT {
     private static final int SEGMENT = 16 << 20;
     private static final int ROWS = 300;

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Tests the ways out when the primary fails during a pause, while an application writes. */
 @Tag("slow")
 @ExtendWith(SharedCluster.class)
+@Tag("failover")
 class PausedPrimaryIT {
     private Optional<LocalCluster> paused = Optional.empty();
 

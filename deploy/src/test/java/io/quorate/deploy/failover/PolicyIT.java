@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Changes the policy of a running cluster as an operator would. */
 @Tag("slow")
+@Tag("failover")
 class PolicyIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests when the configured priority determines the next primary, and when it does not. */
 @Tag("slow")
+@Tag("failover")
 class PriorityIT {
     /** The priorities increase with the node names, because without priorities the first name would win a tie. */
     private static final ClusterShape RISING = new ClusterShape(3, false, Map.of("n1", 40, "n3", 60));

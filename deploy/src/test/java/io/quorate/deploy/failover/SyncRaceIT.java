@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.ArgumentsSource;
 @Tag("endurance")
 @Tag("slow")
 @ExtendWith(SharedCluster.class)
+@Tag("failover")
 class SyncRaceIT {
     private static final String SEED = "seed";
     private static final List<String> PARTS = List.of("postgres", "agent", "host");

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Tests two data nodes and a witness. If any one of the three is lost, the other two continue, and a single node never
  * does.
  */
+@Tag("failover")
 class WitnessIT {
     @RegisterExtension
     static final SharedCluster CLUSTER = SharedCluster.forThisClass(ClusterShape.TWO_AND_A_WITNESS);

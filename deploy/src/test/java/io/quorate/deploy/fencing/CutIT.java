@@ -1,8 +1,8 @@
 package io.quorate.deploy.fencing;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.Answer;
 import io.quorate.deploy.harness.ClusterStatus;
 import io.quorate.deploy.harness.EpochOrder;
@@ -11,14 +11,12 @@ import io.quorate.deploy.harness.Incident;
 import io.quorate.deploy.harness.InsertLoad;
 import io.quorate.deploy.harness.MeasurementTable;
 import io.quorate.deploy.harness.NetworkedCluster;
-import io.quorate.deploy.harness.NodeNetwork;
 import io.quorate.deploy.harness.ServerProbe;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +33,8 @@ import org.junit.jupiter.api.TestInstance;
  * to create network namespaces, and is skipped otherwise.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("fencing")
+@Requires(namespaces = true)
 class CutIT {
     private static final Duration LEASE = Duration.ofSeconds(6);
     private static final Duration TWO_LEASES = LEASE.multipliedBy(2);
@@ -51,11 +51,6 @@ class CutIT {
 
     @BeforeAll
     void make_a_cluster_with_networks() throws IOException {
-        Optional<String> obstacle = NodeNetwork.obstacle();
-        // A class that is skipped as a whole does not appear in the test counts, and the reason is not shown, so print
-        // it.
-        obstacle.ifPresent(why -> System.out.println("CutIT is skipped: " + why));
-        assumeTrue(obstacle.isEmpty());
         cluster = NetworkedCluster.up();
     }
 

@@ -2,6 +2,7 @@ package io.quorate.deploy.fencing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.ClusterShape;
 import io.quorate.deploy.harness.Incident;
 import io.quorate.deploy.harness.InsertLoad;
@@ -20,6 +21,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * excludes it.
  */
 @Tag("slow")
+@Tag("fencing")
+@Requires(tools = "libfaketime")
 class FalseClockIT {
     private static final long MOST_OF_A_YEAR = Duration.ofDays(360).toSeconds();
 

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @Tag("slow")
 @ExtendWith(SharedCluster.class)
+@Tag("fencing")
 class FencingIT {
     @Test
     void without_any_agent_a_server_started_by_hand_is_read_only_and_cannot_be_promoted(Incident incident)

@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.ArgumentsSource;
  */
 @Tag("endurance")
 @ExtendWith(SharedCluster.class)
+@Tag("fencing")
 class FreezeIT {
     private static final Duration LEASE = Duration.ofSeconds(6);
     private static final Duration TWO_AND_A_HALF_LEASES = Duration.ofSeconds(15);

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.ArgumentsSource;
  */
 @Tag("endurance")
 @ExtendWith(SharedCluster.class)
+@Tag("fencing")
 class KillIT {
     private static final Duration LEASE = Duration.ofSeconds(6);
     private static final Duration REPLACED = Duration.ofSeconds(20);

@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * directory. The agent must neither assume that the server has stopped nor leave it running alongside the next primary.
  */
 @ExtendWith(SharedCluster.class)
+@Tag("fencing")
 class RenamedDirectoryIT {
     private static final Duration COMMAND = Duration.ofMinutes(1);
 

@@ -2,6 +2,7 @@ package io.quorate.deploy.installation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.LocalCluster;
 import io.quorate.deploy.harness.ProgramRun;
 import io.quorate.deploy.harness.ReleasedPrograms;
@@ -20,6 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the Ansible role over SSH against Debian 13 hosts, with the signed apt repository of this build. */
 @Tag("slow")
+@Tag("installation")
+@Requires(namespaces = true)
 class AnsibleIT {
     private static final String CONTROL_NODE = "db9";
     private static final String VERSION = System.getProperty("quorate.version", "");

@@ -2,6 +2,7 @@ package io.quorate.deploy.installation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.ProgramRun;
 import io.quorate.deploy.harness.SystemdHosts;
 import java.io.IOException;
@@ -11,6 +12,8 @@ import org.junit.jupiter.api.Test;
 
 /** Runs three clusters on db1 and db2, with db3 as the witness of all of them. */
 @Tag("slow")
+@Tag("installation")
+@Requires(namespaces = true)
 class InstancesSystemdIT {
 
     private static final List<String> CLUSTERS = List.of("sales", "stock", "web-shop");

@@ -2,6 +2,7 @@ package io.quorate.deploy.installation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.LocalCluster;
 import io.quorate.deploy.harness.ProgramRun;
 import java.nio.file.Path;
@@ -15,6 +16,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Builds a release from the packages of this build, and uses it with apt, dnf and rpm. It needs root, and Maven's profile {@code sbom}. */
 @Tag("slow")
+@Tag("installation")
+@Requires(
+        namespaces = true,
+        tools = {"apt-utils", "createrepo-c", "dnf", "gnupg", "jq", "rpm", "tini"})
 class SignedPackagesIT {
 
     private static final String VERSION = System.getProperty("quorate.version");

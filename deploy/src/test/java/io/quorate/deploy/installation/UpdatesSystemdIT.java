@@ -2,6 +2,7 @@ package io.quorate.deploy.installation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.ProgramRun;
 import io.quorate.deploy.harness.SystemdHosts;
 import io.quorate.deploy.harness.Waiting;
@@ -17,6 +18,8 @@ import org.junit.jupiter.api.Test;
 
 /** Maintains all hosts at once, as configuration management does, while one session writes. The session ends at its first error. */
 @Tag("slow")
+@Tag("installation")
+@Requires(namespaces = true)
 class UpdatesSystemdIT {
     private static final String HEALTHY = "clusterctl wait --for healthy --timeout 3min";
     private static final String STATUS = "clusterctl -o json status || true";

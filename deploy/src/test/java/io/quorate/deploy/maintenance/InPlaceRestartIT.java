@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that planned restarts of the primary keep its timeline and its unlogged tables. */
 @Tag("slow")
+@Tag("maintenance")
 class InPlaceRestartIT {
     private static final int RESTARTS = 20;
     private static final String ROWS = "SELECT count(*) FROM cache";

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Timeout;
 /** Switches over in every way while the primary writes {@code -Dlarge.wal.rate} megabytes of WAL per second. */
 @Tag("slow")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
+@Tag("maintenance")
 class LargeSwitchoverIT {
     private static final int RATE = LargeDatabase.count("large.wal.rate", 50);
     private static final Duration STEP = Duration.ofMinutes(3);

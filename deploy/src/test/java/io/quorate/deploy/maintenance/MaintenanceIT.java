@@ -19,6 +19,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Tests maintenance mode, in which an operator manages one node's PostgreSQL manually, while an application writes. */
 @Tag("slow")
 @ExtendWith(SharedCluster.class)
+@Tag("maintenance")
 class MaintenanceIT {
     /** Much longer than an agent needs to start a stopped server. */
     private static final Duration A_WHILE = Duration.ofSeconds(5);

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Tests an operator's requests in a pause, and the stop and start of the whole cluster, while an application writes. */
 @Tag("slow")
 @ExtendWith(SharedCluster.class)
+@Tag("maintenance")
 class PauseIT {
     @Test
     void restarts_a_rebuild_and_a_switchover_finish_in_a_pause(Incident incident) throws SQLException, IOException {

@@ -23,6 +23,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -33,6 +34,8 @@ import org.junit.jupiter.api.Test;
  * <p>A round's number seeds its choices. {@code -Dseed=N} selects the first round, and {@code -Doperator.minutes=N}
  * continues for that time.
  */
+@Tag("maintenance")
+@Tag("operator")
 class RandomOperatorIT {
     private static final int ROUNDS = Integer.getInteger("operator.rounds", 3);
     private static final Duration RUN_TIME = Duration.ofMinutes(Integer.getInteger("operator.minutes", 0));

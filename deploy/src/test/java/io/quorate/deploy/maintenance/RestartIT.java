@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Test;
  * primary or the Raft leader. The lease is longer than the default, because JVM startup time depends on the machine.
  * That time is only printed; the test checks that adoption works.
  */
+@Tag("maintenance")
 class RestartIT {
     private static final Duration LEASE = Duration.ofSeconds(60);
     private static final Map<String, String> CLUSTER = Map.of(

@@ -24,6 +24,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests configuration reloads and rolling restarts of PostgreSQL while an application writes. */
 @ExtendWith(SharedCluster.class)
+@Tag("maintenance")
+@Tag("versions")
 class RollingRestartIT {
     private static final String SETTING = "max_files_per_process";
 

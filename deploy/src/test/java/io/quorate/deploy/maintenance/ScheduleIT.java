@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Runs scheduled operations on real servers, while no clusterctl process takes part. */
 @Tag("slow")
+@Tag("maintenance")
 class ScheduleIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(4);
     private static final ObjectMapper JSON = new ObjectMapper();

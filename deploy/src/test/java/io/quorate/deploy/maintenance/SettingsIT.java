@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests changing cluster-wide PostgreSQL parameters. */
 @Tag("slow")
+@Tag("maintenance")
 class SettingsIT {
     /** A pg_hba.conf rule that lets the application user connect with any password. */
     private static final String TRUSTED = "host all app 127.0.0.1/32 trust";

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Stops all nodes one after another, the first while an application writes, and then starts them again. */
 @ExtendWith(SharedCluster.class)
 @Tag("slow")
+@Tag("maintenance")
 class StopNodeIT {
     @Test
     void a_stopped_primary_hands_over_and_no_process_of_a_stopped_node_remains_or_restarts(Incident incident)

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * exit code.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("maintenance")
 class WrongInputIT {
     private static final Duration DEADLINE = Duration.ofSeconds(90);
     private static final int USAGE = 2;

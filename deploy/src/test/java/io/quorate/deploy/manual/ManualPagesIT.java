@@ -1,15 +1,14 @@
 package io.quorate.deploy.manual;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.consensus.ports.FreePorts;
 import io.quorate.deploy.harness.ClusterShape;
 import io.quorate.deploy.harness.ClusterStatus;
 import io.quorate.deploy.harness.FreshHosts;
 import io.quorate.deploy.harness.LocalCluster;
 import io.quorate.deploy.harness.ManualPage;
-import io.quorate.deploy.harness.NodeNetwork;
 import io.quorate.deploy.harness.ProgramRun;
 import io.quorate.deploy.harness.ServerAccount;
 import java.io.IOException;
@@ -30,6 +29,8 @@ import org.junit.jupiter.api.Test;
  * names, join tokens and times are replaced. The tests on separate hosts need root.
  */
 @Tag("slow")
+@Tag("installation")
+@Requires(namespaces = true)
 class ManualPagesIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
@@ -174,8 +175,6 @@ class ManualPagesIT {
     }
 
     private static FreshHosts freshHosts(String... names) throws IOException {
-        Optional<String> obstacle = NodeNetwork.obstacle();
-        assumeTrue(obstacle.isEmpty(), () -> obstacle.orElse(""));
         return new FreshHosts(List.of(names));
     }
 

@@ -2,6 +2,7 @@ package io.quorate.deploy.manual;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.LocalCluster;
 import io.quorate.deploy.harness.ProgramRun;
 import io.quorate.deploy.page.Browser;
@@ -17,6 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Builds the site of the manual, and reads it from its files in a browser that has no network. */
 @Tag("slow")
+@Tag("installation")
+@Requires(tools = {"chromium", "mkdocs"})
 class ManualSiteIT {
     private static final Path DEPLOY =
             LocalCluster.SCRIPTS.resolve("..").toAbsolutePath().normalize();

@@ -1,24 +1,21 @@
 package io.quorate.deploy.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.FreshHosts;
 import io.quorate.deploy.harness.InsertLoad;
-import io.quorate.deploy.harness.NodeNetwork;
 import io.quorate.deploy.harness.ProgramRun;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -26,16 +23,12 @@ import org.junit.jupiter.api.Timeout;
 /** Tests IPv6-only hosts and the procedures of deploy/docs/operate/addresses.md. Needs root for the hosts' networks. */
 @Tag("slow")
 @Timeout(900)
+@Tag("membership")
+@Requires(namespaces = true)
 class AddressesIT {
     private static final Duration WAIT = Duration.ofMinutes(3);
     private static final List<String> NODES = List.of("n1", "n2", "n3");
     private static final String SECRETS = "$(dirname $QUORATE_CONFIG)/secrets";
-
-    @BeforeAll
-    static void needs_networks() {
-        Optional<String> obstacle = NodeNetwork.obstacle();
-        assumeTrue(obstacle.isEmpty(), obstacle.orElse(""));
-    }
 
     @Test
     void an_ipv6_only_cluster_serves_clients_fails_over_rewinds_and_moves_a_node() throws Exception {

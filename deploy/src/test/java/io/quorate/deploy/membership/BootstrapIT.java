@@ -33,6 +33,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(SharedCluster.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("membership")
 class BootstrapIT {
     /** The exit code of an agent that is not initialized or refuses to bootstrap. */
     private static final String NOT_BOOTSTRAPPED = "5";

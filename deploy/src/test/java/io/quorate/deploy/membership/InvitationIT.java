@@ -2,17 +2,14 @@ package io.quorate.deploy.membership;
 
 import static io.quorate.deploy.harness.FreshHosts.joinCommands;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.FreshHosts;
 import io.quorate.deploy.harness.LocalCluster;
-import io.quorate.deploy.harness.NodeNetwork;
 import io.quorate.deploy.harness.ProgramRun;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -20,15 +17,10 @@ import org.junit.jupiter.api.Test;
  * Tests setting up a cluster on unconfigured hosts with the commands that an operator types or pastes. Needs root, and
  * is skipped if networks cannot be created.
  */
+@Tag("membership")
+@Requires(namespaces = true)
 class InvitationIT {
     private static final Duration CLUSTER_TIMEOUT = Duration.ofSeconds(90);
-
-    @BeforeAll
-    static void needs_networks() {
-        Optional<String> obstacle = NodeNetwork.obstacle();
-        obstacle.ifPresent(why -> System.out.println("InvitationIT is skipped: " + why));
-        assumeTrue(obstacle.isEmpty());
-    }
 
     @Test
     void five_lines_make_a_cluster_of_three_and_a_fourth_node_that_takes_the_place_of_one() throws IOException {

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /** Adds, replaces and removes nodes while an application writes. */
 @Tag("slow")
+@Tag("membership")
 class MembershipIT {
     private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(2);
 

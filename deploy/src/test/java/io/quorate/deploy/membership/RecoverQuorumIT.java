@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
  * Tests quorum recovery: two of three nodes are declared permanently lost, an operator recovers the cluster on the
  * third, and the two lost nodes then return.
  */
+@Tag("membership")
 class RecoverQuorumIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Duration COMMAND = Duration.ofMinutes(1);

@@ -3,6 +3,7 @@ package io.quorate.deploy.monitoring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.ClusterShape;
 import io.quorate.deploy.harness.Incident;
 import io.quorate.deploy.harness.LocalCluster;
@@ -28,6 +29,8 @@ import org.junit.jupiter.params.provider.CsvSource;
  * during cluster failures.
  */
 @Tag("slow")
+@Tag("monitoring")
+@Requires(tools = "prometheus")
 class AlertsIT {
     private static final String NEW_EPOCH = "QuorateNewEpoch";
     private static final String NO_PRIMARY = "QuorateNoPrimary";

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests on real nodes the clusterctl commands that scripts and monitoring systems use. */
 @ExtendWith(SharedCluster.class)
+@Tag("monitoring")
 class ClusterctlIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     /** The CRITICAL exit code of monitoring plugins. */

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Checks that the event log explains every failover, switchover, refusal and rejoin afterwards. */
 @Tag("slow")
 @ExtendWith(SharedCluster.class)
+@Tag("monitoring")
 class ExplainIT {
     private static final Path RULES = LocalCluster.SCRIPTS.resolve("../../node-agent/rules.md");
     private static final Pattern RULE = Pattern.compile("(?m)^\\| ([A-Z][0-9]{2}) \\|");

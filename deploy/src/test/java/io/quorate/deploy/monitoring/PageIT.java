@@ -1,22 +1,20 @@
 package io.quorate.deploy.monitoring;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.ClusterShape;
 import io.quorate.deploy.harness.Incident;
 import io.quorate.deploy.harness.InsertLoad;
 import io.quorate.deploy.harness.LocalCluster;
 import io.quorate.deploy.harness.MeasurementTable;
 import io.quorate.deploy.harness.NetworkedCluster;
-import io.quorate.deploy.harness.NodeNetwork;
 import io.quorate.deploy.harness.ServerAccount;
 import io.quorate.deploy.page.Browser;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
  * test.
  */
 @Tag("slow")
+@Tag("monitoring")
+@Requires(tools = "chromium")
 class PageIT {
     private static final String NOTHING_LOST = "No acknowledged write was lost";
 
@@ -145,9 +145,8 @@ class PageIT {
      * same as for {@code CutIT}.
      */
     @Test
+    @Requires(namespaces = true)
     void both_sides_of_a_partition_show_their_own_view() throws IOException {
-        Optional<String> obstacle = NodeNetwork.obstacle();
-        assumeTrue(obstacle.isEmpty(), () -> obstacle.orElse(""));
         try (NetworkedCluster cluster = NetworkedCluster.up()) {
             String primary = cluster.awaitHealthy().primary().orElseThrow();
             try (Browser isolated = browserOn(cluster, primary);

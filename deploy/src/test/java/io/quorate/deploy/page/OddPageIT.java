@@ -10,6 +10,7 @@ import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.LoggedDecision;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PauseState;
+import io.quorate.consensus.needs.Requires;
 import io.quorate.proto.v1.BackupFigures;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,6 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
  * full event log, and clocks that are wrong by a year.
  */
 @Tag("slow")
+@Tag("monitoring")
+@Requires(tools = "chromium")
 class OddPageIT {
     private static final String MARKUP = "<img src=x onerror=\"document.title='run'\"><b>&amp;</b></script>";
     private static final Duration YEAR = Duration.ofDays(365);

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Verifies that a standby whose data has become unusable is rebuilt without operator intervention. */
 @Tag("slow")
 @ExtendWith(SharedCluster.class)
+@Tag("rejoin")
 class AbandonedStandbyIT {
     /** The offset of a byte of the random nonce in pg_control. Only the file's checksum depends on it. */
     private static final long NONCE_OFFSET = 262;

@@ -15,6 +15,8 @@ import org.junit.jupiter.api.Test;
 
 /** Lets nodes return after the primary has removed the WAL that they need, and requires that they keep their files. */
 @Tag("slow")
+@Tag("rejoin")
+@Tag("large")
 class LargeCatchUpIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(180 + LargeDatabase.MEGABYTES / 10);
     private static final String CONTENT = "SELECT count(*) || ' ' || sum(id) FROM later";

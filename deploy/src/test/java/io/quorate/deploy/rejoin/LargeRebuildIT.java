@@ -26,6 +26,8 @@ import org.junit.jupiter.api.Test;
 
 /** Builds standbys from each source as an operator would, and prints how much was copied and how fast. */
 @Tag("slow")
+@Tag("rejoin")
+@Tag("large")
 class LargeRebuildIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(180 + LargeDatabase.MEGABYTES / 10);
 

@@ -38,6 +38,8 @@ import org.junit.jupiter.api.Timeout;
  * one empty transaction for each poll, because the second rejoin would otherwise have more to copy than the first.
  */
 @Tag("slow")
+@Tag("rejoin")
+@Tag("large")
 class LargeRejoinIT {
     private static final int ROUNDS = Integer.getInteger("failover.rounds", 2);
     private static final Duration STEP = Duration.ofMinutes(20);

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests on real nodes how a rejoin is avoided, resumed and interrupted. */
 @Tag("slow")
+@Tag("rejoin")
 class RejoinFaultsIT {
     private static final Duration STEP = Duration.ofMinutes(3);
     private static final String REWIND_PID = "state/pg_rewind.pid";

@@ -21,6 +21,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests how a node rejoins when its data differs from the cluster's, because it has extra rows or no data at all. */
 @ExtendWith(SharedCluster.class)
+@Tag("rejoin")
+@Tag("versions")
 class RejoinIT {
     private static final String WAL_ON_DISK = "SELECT pg_current_wal_flush_lsn()";
 

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Tests that rewinds report the relation data that the new primary has lost, and no other. */
 @Tag("slow")
+@Tag("rejoin")
 class RejoinRelationsIT {
     private static final int ROUNDS = Integer.getInteger("rewind.rounds", 2);
     private static final Duration STEP = Duration.ofMinutes(2);

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * clone. {@code -Dfailover.rounds} sets the number of failovers.
  */
 @Tag("slow")
+@Tag("rejoin")
 class RejoinUnderLoadIT {
     private static final int ROUNDS = Integer.getInteger("failover.rounds", 10);
     private static final Duration STEP = Duration.ofMinutes(5);

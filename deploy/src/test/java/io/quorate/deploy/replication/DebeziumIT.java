@@ -1,8 +1,8 @@
 package io.quorate.deploy.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.consensus.ports.FreePorts;
 import io.quorate.deploy.harness.ClusterShape;
 import io.quorate.deploy.harness.ExternalProgram;
@@ -33,6 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Changes the primary while Debezium and a subscriber read from failover slots, without any slot command. */
 @Tag("slow")
+@Tag("slots")
+@Requires(tools = "haproxy")
 class DebeziumIT {
     private static final int FAILOVERS = Integer.getInteger("logical.failovers", 10);
 
@@ -45,9 +47,9 @@ class DebeziumIT {
     private final Set<Long> localRows = new HashSet<>();
 
     @Test
+    @Requires(minPostgres = 17)
     void debezium_and_a_subscriber_get_every_committed_row_and_no_discarded_row(@TempDir Path folder)
             throws IOException, SQLException {
-        assumeTrue(LogicalSlots.hasFailoverSlots(), "failover slots need -Dpostgres.version=17 or later");
         int port = FreePorts.next();
         try (LocalCluster cluster = LocalCluster.create(ClusterShape.ofData(3));
                 InsertLoad load = Subscriber.publish(cluster);

@@ -2,11 +2,10 @@ package io.quorate.deploy.replication;
 
 import static io.quorate.deploy.harness.FreshHosts.joinCommands;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.FreshHosts;
 import io.quorate.deploy.harness.LocalCluster;
-import io.quorate.deploy.harness.NodeNetwork;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -15,13 +14,14 @@ import org.junit.jupiter.api.Test;
 
 /** Creates a cluster with sites and adds a non-voting replica, with the commands that an operator types. */
 @Tag("slow")
+@Tag("sites")
 class ReadReplicaIT {
     private static final Duration TIMEOUT = LocalCluster.STARTUP_TIMEOUT;
     private static final String PSQL = "psql -h $QUORATE_STATE_DIRECTORY/postgres/socket -XAtc ";
 
     @Test
+    @Requires(namespaces = true)
     void a_replica_follows_a_failover_and_counts_in_no_majority() throws IOException {
-        assumeTrue(NodeNetwork.obstacle().isEmpty(), "network namespaces are not available");
         try (FreshHosts hosts = new FreshHosts(List.of("n1", "n2", "n3", "r1"))) {
             List<String> lines = joinCommands(hosts.type(
                     "n1",

@@ -2,9 +2,9 @@ package io.quorate.deploy.replication;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.Acknowledgements;
 import io.quorate.deploy.harness.AgentLog;
 import io.quorate.deploy.harness.ClusterShape;
@@ -13,7 +13,6 @@ import io.quorate.deploy.harness.EpochOrder;
 import io.quorate.deploy.harness.Incident;
 import io.quorate.deploy.harness.InsertLoad;
 import io.quorate.deploy.harness.NetworkedCluster;
-import io.quorate.deploy.harness.NodeNetwork;
 import io.quorate.deploy.harness.ServerProbe;
 import java.io.IOException;
 import java.sql.Connection;
@@ -26,12 +25,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Loses sites and the links between them under a writing client, with real delays between the sites. */
 @Tag("slow")
+@Tag("sites")
+@Requires(
+        namespaces = true,
+        tools = {"vde-switch", "vde-wirefilter"})
 class SitesIT {
     private static final ClusterShape FOUR_AND_A_WITNESS = new ClusterShape(5, true, Map.of());
     private static final Map<String, String> TWO_AND_TWO =
@@ -40,11 +42,6 @@ class SitesIT {
 
     /** By this time after a fault, the lease has expired and a lost standby has been replaced. */
     private static final Duration REACTION = Duration.ofSeconds(12);
-
-    @BeforeAll
-    static void requireNetworks() {
-        assumeTrue(NodeNetwork.obstacle().isEmpty(), "network namespaces are not available");
-    }
 
     @Test
     void two_sites_and_a_witness_survive_the_loss_of_each_site_and_link() throws IOException, SQLException {
@@ -97,6 +94,7 @@ class SitesIT {
     }
 
     @Test
+    @Tag("round-trips")
     void long_round_trips_change_neither_the_primary_nor_the_synchronous_standbys() throws IOException, SQLException {
         try (NetworkedCluster cluster = NetworkedCluster.up(FOUR_AND_A_WITNESS, TWO_AND_TWO, 100, 40);
                 InsertLoad load = InsertLoad.start(cluster.jdbcUrl())) {

@@ -1,22 +1,22 @@
 package io.quorate.deploy.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.FreshHosts;
 import io.quorate.deploy.harness.LocalCluster;
-import io.quorate.deploy.harness.NodeNetwork;
 import io.quorate.deploy.harness.ProgramRun;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the checks of a promotion against a plain primary on n1 with a standby on n2. Needs root. */
 @Tag("slow")
+@Tag("sites")
+@Requires(namespaces = true)
 class StandbyClusterChecksIT {
     private static final String PROMOTE = "standby-cluster promote";
     private static final String START = "pg_ctl start -l $PGDATA.log";
@@ -25,11 +25,6 @@ class StandbyClusterChecksIT {
     private final FreshHosts hosts = new FreshHosts(List.of("n1", "n2", "n3"));
 
     StandbyClusterChecksIT() throws IOException {}
-
-    @BeforeAll
-    static void needs_networks() {
-        assumeTrue(NodeNetwork.obstacle().isEmpty(), "network namespaces are not available");
-    }
 
     @BeforeEach
     void startSource() {

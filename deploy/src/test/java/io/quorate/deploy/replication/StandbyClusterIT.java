@@ -2,12 +2,11 @@ package io.quorate.deploy.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.FreshHosts;
 import io.quorate.deploy.harness.Incident;
 import io.quorate.deploy.harness.InsertLoad;
-import io.quorate.deploy.harness.NodeNetwork;
 import io.quorate.deploy.harness.NodeProcesses;
 import io.quorate.deploy.harness.ProgramRun;
 import io.quorate.deploy.harness.ServerProbe;
@@ -24,12 +23,13 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests two Quorate clusters of which one follows the other. Needs root. */
 @Tag("slow")
+@Tag("sites")
+@Requires(namespaces = true)
 class StandbyClusterIT {
     private static final List<String> HOSTS = List.of("n1", "n2", "n3", "n4", "n5", "n6");
     private static final String TIMELINE = "('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int";
@@ -42,11 +42,6 @@ class StandbyClusterIT {
     private String password = "";
 
     StandbyClusterIT() throws IOException {}
-
-    @BeforeAll
-    static void needs_networks() {
-        assumeTrue(NodeNetwork.obstacle().isEmpty(), "network namespaces are not available");
-    }
 
     @AfterEach
     void removeHosts() throws IOException {

@@ -1,11 +1,10 @@
 package io.quorate.deploy.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.FreshHosts;
 import io.quorate.deploy.harness.Incident;
-import io.quorate.deploy.harness.NodeNetwork;
 import io.quorate.deploy.harness.ProgramRun;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,12 +12,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the everyday commands on a standby cluster. Needs root. */
 @Tag("slow")
+@Tag("sites")
+@Requires(namespaces = true)
 class StandbyClusterOperationsIT {
     private static final String HEALTHY = "wait --for healthy --timeout 2min";
 
@@ -27,11 +27,6 @@ class StandbyClusterOperationsIT {
     private final HostedCluster standby = new HostedCluster(hosts, "east", List.of("n2", "n3", "n4"));
 
     StandbyClusterOperationsIT() throws IOException {}
-
-    @BeforeAll
-    static void needs_networks() {
-        assumeTrue(NodeNetwork.obstacle().isEmpty(), "network namespaces are not available");
-    }
 
     @AfterEach
     void removeHosts() throws IOException {

@@ -1,16 +1,15 @@
 package io.quorate.deploy.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.quorate.consensus.needs.Requires;
 import io.quorate.consensus.ports.FreePorts;
 import io.quorate.deploy.harness.ExternalProgram;
 import io.quorate.deploy.harness.FollowedPool;
 import io.quorate.deploy.harness.FreshHosts;
 import io.quorate.deploy.harness.Incident;
 import io.quorate.deploy.harness.InsertLoad;
-import io.quorate.deploy.harness.NodeNetwork;
 import io.quorate.deploy.harness.ProgramRun;
 import io.quorate.deploy.harness.Routes;
 import io.quorate.deploy.harness.ServerAccount;
@@ -29,12 +28,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests a PgBouncer and an HAProxy that know a cluster and its standby cluster. Needs root. */
 @Tag("slow")
+@Tag("sites")
+@Requires(namespaces = true, tools = "haproxy")
 class StandbyClusterRoutesIT {
     private static final String PROMOTE = "standby-cluster promote";
     private static final String POOL_PROBLEM = "pool_cannot_reach_primary";
@@ -54,11 +54,6 @@ class StandbyClusterRoutesIT {
     private String controller = "";
 
     StandbyClusterRoutesIT() throws IOException {}
-
-    @BeforeAll
-    static void needs_networks() {
-        assumeTrue(NodeNetwork.obstacle().isEmpty(), "network namespaces are not available");
-    }
 
     @AfterEach
     void removeHosts() throws IOException {

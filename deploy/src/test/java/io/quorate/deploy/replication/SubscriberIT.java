@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Protects the slot of a plain subscription, and leaves a second slot unprotected. */
 @Tag("slow")
+@Tag("slots")
 class SubscriberIT {
     private static final String READ_FORGOTTEN = "SELECT count(*) FROM pg_logical_slot_peek_binary_changes("
             + "'forgotten', NULL, 1, 'proto_version', '1', 'publication_names', 'orders_pub')";

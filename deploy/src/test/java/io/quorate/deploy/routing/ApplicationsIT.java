@@ -1,12 +1,11 @@
 package io.quorate.deploy.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.benchmark.BenchmarkReport;
 import io.quorate.deploy.harness.LocalCluster;
 import io.quorate.deploy.harness.NetworkedCluster;
-import io.quorate.deploy.harness.NodeNetwork;
 import io.quorate.deploy.harness.NodeProcesses;
 import io.quorate.deploy.harness.Routes;
 import io.quorate.deploy.harness.UnpackedPrograms;
@@ -20,7 +19,6 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -39,6 +37,10 @@ import org.junit.jupiter.api.TestInstance;
  */
 @Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("routing")
+@Requires(
+        namespaces = true,
+        tools = {"haproxy", "keepalived"})
 class ApplicationsIT {
     private static final List<String> DRIVERS =
             List.of("psycopg", "psycopg-busy", "psycopg-new", "sqlalchemy", "asyncpg", "jdbc", "node-postgres", "pgx");
@@ -62,8 +64,6 @@ class ApplicationsIT {
 
     @BeforeAll
     void set_up_all_routes() throws IOException {
-        Optional<String> obstacle = NodeNetwork.obstacle();
-        assumeTrue(obstacle.isEmpty(), obstacle::orElseThrow);
         UnpackedPrograms.ofThisRun().recordClasses();
         applications = new Applications();
         opened.push(applications);

@@ -1,13 +1,12 @@
 package io.quorate.deploy.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.ExternalProgram;
 import io.quorate.deploy.harness.InsertLoad;
 import io.quorate.deploy.harness.LocalCluster;
 import io.quorate.deploy.harness.NetworkedCluster;
-import io.quorate.deploy.harness.NodeNetwork;
 import io.quorate.deploy.harness.ProgramRun;
 import java.io.IOException;
 import java.net.URLEncoder;
@@ -19,22 +18,17 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the strings of {@code clusterctl uri --driver} with libpq and pgjdbc, while their first host is in trouble. */
+@Tag("routing")
+@Requires(namespaces = true)
 class ConnectionStringsIT {
     private static final Duration HANG = Duration.ofSeconds(60);
 
     private final String psql = LocalCluster.postgresPrograms().resolve("psql").toString();
-
-    @BeforeAll
-    static void require_network_namespaces() {
-        Optional<String> obstacle = NodeNetwork.obstacle();
-        assumeTrue(obstacle.isEmpty(), obstacle::orElseThrow);
-    }
 
     @Test
     void clients_leave_a_lost_host_and_skip_it_when_it_returns_but_cannot_rejoin(@TempDir Path directory)

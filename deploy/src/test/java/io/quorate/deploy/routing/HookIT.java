@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests what user scripts learn from real nodes through the role hook and the role port. */
 @Tag("slow")
+@Tag("routing")
 class HookIT {
     /** The hook hangs when it is called with the role "none" while a marker file exists. */
     private static final String HOOK = """

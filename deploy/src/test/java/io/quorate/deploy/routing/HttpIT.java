@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.quorate.consensus.needs.Requires;
 import io.quorate.consensus.ports.FreePorts;
 import io.quorate.deploy.harness.ExternalProgram;
 import io.quorate.deploy.harness.Incident;
@@ -37,6 +38,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests real agents with the real HAProxy and Prometheus, using the configurations that Quorate provides. */
 @Tag("slow")
 @ExtendWith(SharedCluster.class)
+@Tag("routing")
+@Requires(tools = {"haproxy", "prometheus"})
 class HttpIT {
     private static final Path DEPLOY = LocalCluster.SCRIPTS.resolveSibling(".").normalize();
     private static final Duration TIMEOUT = Duration.ofSeconds(3);

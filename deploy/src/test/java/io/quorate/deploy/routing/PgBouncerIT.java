@@ -33,6 +33,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Tests clients of a real PgBouncer, controlled by {@code clusterctl follow}, during switchovers and process failures.
  */
 @ExtendWith(SharedCluster.class)
+@Tag("routing")
 class PgBouncerIT {
     private static final int MAX_FAILURES = 5;
     private static final String PAUSED = "PAUSE command issued";

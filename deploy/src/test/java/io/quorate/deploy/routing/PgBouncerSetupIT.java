@@ -31,6 +31,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Tests {@code clusterctl pgbouncer setup} with the installed PgBouncer, and what the controller then maintains by itself. */
 @Tag("slow")
 @ExtendWith(SharedCluster.class)
+@Tag("routing")
 class PgBouncerSetupIT {
     @Test
     void a_failed_check_changes_nothing_and_a_second_run_keeps_the_changes_of_the_user(Incident incident)

@@ -2,6 +2,7 @@ package io.quorate.deploy.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.ManualPage;
 import io.quorate.deploy.harness.SystemdHosts;
 import java.io.IOException;
@@ -11,6 +12,8 @@ import org.junit.jupiter.api.Test;
 
 /** Runs the commands of connect/pgbouncer.md and connect/virtual-ip.md on Debian 13 hosts. db1 is a cluster, and db2 the application's host. */
 @Tag("slow")
+@Tag("routing")
+@Requires(namespaces = true)
 class RoutesSystemdIT {
     @Test
     void pgbouncer_haproxy_and_the_virtual_ip_lead_to_the_primary_also_after_a_reboot() throws IOException {

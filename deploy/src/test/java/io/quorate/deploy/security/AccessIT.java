@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 
 /** Revokes client certificates and rotates the certificate authority as an operator would, while a client writes. */
 @Tag("slow")
+@Tag("security")
 class AccessIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Duration POLL = Duration.ofMillis(100);

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
  * member list nor the passwords do.
  */
 @Tag("slow")
+@Tag("security")
 class CertificateAuthorityIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final List<String> PASSWORDS = List.of("replication.password", "application.password");

@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  * these are enabled. {@code docs/secure/security.md} has the table for users.
  */
 @ExtendWith(SharedCluster.class)
+@Tag("security")
 class StrangerIT {
     private static final String NODE = "n1";
     private static final String CLUSTER = "local";

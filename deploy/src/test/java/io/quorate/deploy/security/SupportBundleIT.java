@@ -1,10 +1,9 @@
 package io.quorate.deploy.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.FreshHosts;
-import io.quorate.deploy.harness.NodeNetwork;
 import io.quorate.deploy.harness.NodeProcesses;
 import io.quorate.deploy.harness.ProgramRun;
 import java.io.IOException;
@@ -25,6 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /** Plants secrets in every kind of configuration of a real node, and searches its output and support bundles for them. */
 @Tag("slow")
+@Tag("security")
 class SupportBundleIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
@@ -91,8 +91,8 @@ class SupportBundleIT {
             """;
 
     @Test
+    @Requires(namespaces = true)
     void a_bundle_has_no_secrets_and_needs_an_operator_but_no_quorum() throws IOException {
-        assumeTrue(NodeNetwork.obstacle().isEmpty(), "network namespaces are not available");
         try (FreshHosts hosts = new FreshHosts(List.of("n1", "n2"))) {
             List<String> secrets = plant(hosts);
             assertOutputIsMasked(hosts, secrets);

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests enabling TLS on a cluster that predates TLS support, while clients write. */
 @Tag("slow")
+@Tag("security")
 class TlsChangeoverIT {
     /** The lease is longer because an agent takes longer to restart on a busy machine. */
     private static final Map<String, String> LEASE = Map.of("QUORATE_LEASE_DURATION", "20s");

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests the documents in the archive, which users read without a checkout. The OS packages contain the same documents.
  */
+@Tag("installation")
 class PackedDocumentsIT {
     private static final String DOCUMENTS = "share/doc/quorate/";
 

@@ -1,11 +1,10 @@
 package io.quorate.deploy.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.FreshHosts;
 import io.quorate.deploy.harness.LocalCluster;
-import io.quorate.deploy.harness.NodeNetwork;
 import io.quorate.deploy.harness.ProgramRun;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the initdb options of {@code init} survive every operation that creates or rewrites a data directory. */
 @Tag("slow")
+@Tag("upgrade")
 class InitdbOptionsIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final String STANZA = "initdb-" + ProcessHandle.current().pid();
@@ -33,8 +33,8 @@ class InitdbOptionsIT {
     Path programs;
 
     @Test
+    @Requires(namespaces = true)
     void wrong_values_are_refused_before_anything_is_written() throws IOException {
-        assumeTrue(NodeNetwork.obstacle().isEmpty(), "network namespaces are not available");
         try (FreshHosts hosts = new FreshHosts(List.of("n1", "n2", "n3"))) {
             Map.of(
                             "--locale xx_XX.UTF-8",
@@ -61,8 +61,8 @@ class InitdbOptionsIT {
     }
 
     @Test
+    @Requires(namespaces = true)
     void clones_rewinds_restores_and_upgrades_keep_the_options() throws IOException {
-        assumeTrue(NodeNetwork.obstacle().isEmpty(), "network namespaces are not available");
         Files.setPosixFilePermissions(programs, PosixFilePermissions.fromString("rwxr-xr-x"));
         UpgradeServerIT.link(LocalCluster.postgresPrograms(), programs.resolve("15/bin"));
         UpgradeServerIT.link(UpgradeServerIT.fetch("18"), programs.resolve("18/bin"));

@@ -26,6 +26,8 @@ import org.junit.jupiter.api.Test;
 
 /** Measures how long a standby needs to stream after a major upgrade, with and without {@code --keep-standbys}. */
 @Tag("slow")
+@Tag("upgrade")
+@Tag("large")
 class LargeUpgradeIT {
     private static final int SMALL_MEGABYTES = 10;
 

@@ -2,11 +2,11 @@ package io.quorate.deploy.upgrade;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.quorate.client.invocation.ExitCode;
+import io.quorate.consensus.needs.Needs;
 import io.quorate.deploy.harness.ClusterShape;
 import io.quorate.deploy.harness.DataIncarnation;
 import io.quorate.deploy.harness.Leftovers;
@@ -23,7 +23,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -61,12 +60,7 @@ final class ReleasedCluster implements AutoCloseable {
 
     /** Unpacks the stopped cluster of this version. Skips the test without root privileges or without PostgreSQL 15. */
     static ReleasedCluster unpack(String version) throws IOException {
-        Optional<String> obstacle = Files.isDirectory(POSTGRESQL)
-                ? NodeNetwork.obstacle()
-                : Optional.of("PostgreSQL 15 is not installed in " + POSTGRESQL);
-        // Maven does not print the reason for a skipped test.
-        obstacle.ifPresent(reason -> System.out.println("The cluster of " + version + " is not tested: " + reason));
-        assumeTrue(obstacle.isEmpty());
+        Needs.require(Files.isDirectory(POSTGRESQL), "PostgreSQL 15 in " + POSTGRESQL);
 
         Path folder = Files.createTempDirectory("quorate").toRealPath();
         Leftovers.add(folder);

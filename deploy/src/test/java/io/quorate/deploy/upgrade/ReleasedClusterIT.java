@@ -3,6 +3,7 @@ package io.quorate.deploy.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.LocalCluster;
 import io.quorate.deploy.harness.ProgramRun;
 import io.quorate.deploy.upgrade.ReleasedInterface.Kind;
@@ -12,11 +13,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Starts the stopped clusters of the released versions with the current agents, and checks that nothing they stored is lost. */
+@Tag("upgrade")
+@Requires(namespaces = true)
 class ReleasedClusterIT {
     /** The stored lease was extended to 30 s when its agent stopped, and may have to expire first. */
     private static final String STARTUP_TIMEOUT = "--timeout=" + LocalCluster.STARTUP_TIMEOUT.toSeconds();

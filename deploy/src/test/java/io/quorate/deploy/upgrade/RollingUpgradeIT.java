@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Replaces the agents of a released version one by one while a client writes. Each version is built from its commit once. */
+@Tag("upgrade")
 class RollingUpgradeIT {
     private static final String LATEST_RELEASE = "65bcf0be";
     private static final String RELEASE_WITHOUT_FAILOVER_SLOTS = "136a7c00";

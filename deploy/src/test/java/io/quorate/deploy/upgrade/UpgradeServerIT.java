@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests a major version upgrade of a cluster with real servers of both PostgreSQL versions. */
 @Tag("slow")
+@Tag("upgrade")
 class UpgradeServerIT {
     private static final String LATER = "18";
     private static final String TABLE = "written";

@@ -11,8 +11,10 @@ import java.nio.file.Files;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("adoption")
 class AdoptedServerIT {
     private static final AdoptionObstacle NOT_ALLOWED = AdoptionObstacle.blocked("postgres.adopt is not set", false);
 

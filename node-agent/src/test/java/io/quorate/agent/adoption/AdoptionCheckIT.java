@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the check before an adoption describes a real server correctly, and that the adoption does as it says. */
+@Tag("adoption")
 class AdoptionCheckIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final SlotChoices CHOICES = new SlotChoices(Set.of(), Set.of(), Map.of("n2", "127.0.0.1"));

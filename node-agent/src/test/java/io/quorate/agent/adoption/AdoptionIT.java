@@ -34,9 +34,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests adopting a database that predates Quorate, and detaching it again. */
+@Tag("adoption")
+@Tag("versions")
 class AdoptionIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 

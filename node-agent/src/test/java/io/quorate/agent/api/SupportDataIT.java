@@ -16,9 +16,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Redacts the files and an error message of a real server. SupportBundleIT in the deploy module covers a cluster. */
+@Tag("security")
 class SupportDataIT {
     @Test
     void files_problems_and_events_lose_their_secrets_and_keep_the_rest() throws Exception {

@@ -2,7 +2,6 @@ package io.quorate.agent.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.agent.backup.engine.DamagedData;
 import io.quorate.agent.backup.model.BackupPlan;
@@ -12,6 +11,7 @@ import io.quorate.agent.backup.schedule.CronSchedule;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
+import io.quorate.consensus.needs.Requires;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that no ordinary setting or state of a database breaks a backup, its verification or a dump. */
+@Tag("backup")
 class BackupDatabaseStatesIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
@@ -161,8 +162,8 @@ class BackupDatabaseStatesIT {
 
     @Test
     @Tag("slow")
+    @Requires(minPostgres = 14)
     void a_check_that_cannot_run_is_not_reported_as_damage_and_a_damaged_index_is() throws Exception {
-        assumeTrue(version() >= 14, "PostgreSQL 13 has no pg_amcheck");
         node.execute("CREATE EXTENSION amcheck; CREATE TABLE t AS SELECT generate_series(1, 1000) AS id");
         node.execute("UPDATE pg_proc SET probin = 'missing_library' WHERE proname = 'bt_index_check'");
         backUp();

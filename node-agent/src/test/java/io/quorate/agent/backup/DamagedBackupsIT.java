@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
  * Tests backups with damaged pages or missing files: they are reported, fail verification and never replace an intact
  * backup.
  */
+@Tag("backup")
 class DamagedBackupsIT {
     private BackedUpServer server;
 

@@ -15,8 +15,10 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("backup")
 class DumpScheduleIT {
     @Test
     void a_promoted_standby_writes_no_dump_into_an_empty_mount_point_and_reports_it_as_overdue() throws Exception {

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
  * and only that file contains the repository's location.
  */
 @Tag("slow")
+@Tag("backup")
 class RepositoryHostIT {
     private BackedUpServer server;
     private Path hostConfig;

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Test;
  * Tests a repository that is not mounted, is out of date or lacks WAL. RepositoryFaultsIT in the deploy module covers a
  * whole cluster.
  */
+@Tag("backup")
 class RepositoryInspectionIT {
     private BackedUpServer server;
 

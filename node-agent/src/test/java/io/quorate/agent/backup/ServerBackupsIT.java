@@ -22,6 +22,7 @@ import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
+import io.quorate.consensus.needs.Requires;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,6 +46,7 @@ import org.junit.jupiter.api.Test;
  * Tests pgBackRest backups of one server into an encrypted repository. BackupIT and RestoreIT in the deploy module
  * cover a whole cluster.
  */
+@Tag("backup")
 class ServerBackupsIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
@@ -136,6 +138,7 @@ class ServerBackupsIT {
 
     @Tag("slow")
     @Test
+    @Requires(maxPostgres = 18)
     void a_backup_waits_for_the_first_checkpoint_after_a_promotion() throws Exception {
         a.done(a.server().stopFast(LIMIT));
         a.done(a.server().startFenced(LIMIT));

@@ -2,7 +2,6 @@ package io.quorate.agent.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.agent.backup.model.DumpPlan;
 import io.quorate.agent.backup.schedule.CronSchedule;
@@ -10,6 +9,7 @@ import io.quorate.agent.os.Programs;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.consensus.needs.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("backup")
 class ServerDumpsIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final Instant NOW = Instant.parse("2026-12-23T02:00:07Z");
@@ -177,9 +178,9 @@ class ServerDumpsIT {
     @Test
     @Tag("slow")
     void a_full_disk_is_a_failure_although_pg_dump_reports_success() throws Exception {
-        assumeTrue(
+        Needs.require(
                 succeeds("mount", "-t", "tmpfs", "-o", "size=8k", "tmpfs", dumpDirectory.toString()),
-                "requires permission to mount");
+                "permission to mount");
         try {
             assertThatThrownBy(() -> dumps().dump(yearly(), NOW, LIMIT)).hasMessageContaining("check the free space");
             assertThat(dumps().lastDump(yearly(), NOW)).isEmpty();
@@ -191,9 +192,9 @@ class ServerDumpsIT {
     @Test
     @Tag("slow")
     void a_dump_does_not_fill_a_volume_that_the_node_needs() throws Exception {
-        assumeTrue(
+        Needs.require(
                 succeeds("mount", "-t", "tmpfs", "-o", "size=36m", "tmpfs", dumpDirectory.toString()),
-                "requires permission to mount");
+                "permission to mount");
         try {
             TestServers.makeDirectory(dumpDirectory.resolve("tablespace"));
             node.execute("CREATE TABLESPACE shared LOCATION '" + dumpDirectory.resolve("tablespace") + "'");

@@ -41,6 +41,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -48,6 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the move from a real Raft log to the group of a quorum recovery, and the behaviour of a node that was left
  * behind.
  */
+@Tag("membership")
 class RecoveryStartIT {
     private static final NodeId A = new NodeId("node-a");
     private static final NodeId B = new NodeId("node-b");

@@ -2,11 +2,11 @@ package io.quorate.agent.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.ConfigFile;
 import io.quorate.agent.service.AgentLock;
+import io.quorate.consensus.needs.Requires;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;
@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /** Tests commands that root runs on behalf of the owning user, with a fake launcher. */
+@Requires(root = true)
 class RunAsOwnerTest {
     private static final String HOME = "quorate.home";
     private static final int UNPRIVILEGED_ID = 65_534;
@@ -39,7 +40,6 @@ class RunAsOwnerTest {
 
     @BeforeEach
     void lay_out_a_distribution() throws IOException {
-        assumeTrue("root".equals(System.getProperty("user.name")), "only root can switch to another user");
         homeBefore = System.getProperty(HOME, "");
         Files.setAttribute(folder, "unix:mode", 01777);
         Path launcher = Files.createDirectories(folder.resolve("bin")).resolve("quorate-agent");

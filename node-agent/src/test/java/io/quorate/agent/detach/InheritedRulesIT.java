@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a server that starts from a node's data rejects the clients that the node rejects. */
+@Tag("sites")
 class InheritedRulesIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String OWN = "host all report 10.0.0.0/8 scram-sha-256\n";

@@ -23,12 +23,14 @@ import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests detaching a primary's data directory from Quorate. After an ordinary start, the server is writable, stays
  * writable, and retains no WAL for the former standbys.
  */
+@Tag("adoption")
 class ReleaseDataIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final Path SCRIPT = Path.of("src/main/guard/guard.sh");

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that detaching returns a server with Debian's layout to its state before the adoption. */
+@Tag("adoption")
 class StandaloneServerIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String AUTO = "postgresql.auto.conf";

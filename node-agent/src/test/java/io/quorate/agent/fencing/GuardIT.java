@@ -1,7 +1,6 @@
 package io.quorate.agent.fencing;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.agent.os.BootId;
 import io.quorate.agent.os.DataDirectoryProcesses;
@@ -9,6 +8,8 @@ import io.quorate.agent.os.HandStartedServer;
 import io.quorate.agent.os.ProcUptimeClock;
 import io.quorate.agent.os.ProcessStatus;
 import io.quorate.agent.os.StandInServer;
+import io.quorate.consensus.needs.Needs;
+import io.quorate.consensus.needs.Requires;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +28,7 @@ import org.slf4j.LoggerFactory;
 
 /** Tests the guard against a real server that is busy committing, running as the PostgreSQL user. */
 @Timeout(300)
+@Tag("fencing")
 class GuardIT {
     private static final Logger LOG = LoggerFactory.getLogger(GuardIT.class);
 
@@ -83,8 +86,8 @@ class GuardIT {
     }
 
     @Test
+    @Requires(root = true)
     void a_guard_that_cannot_start_a_process_still_kills_the_server() throws Exception {
-        assumeTrue(System.getProperty("user.name").equals("root"), "the server's user has no other processes");
         guard.markNoLease();
         // The limit allows only the guard's own process.
         long pid = startGuard(GuardFixture.FIRST, List.of("prlimit", "--nproc=1:10000"));
@@ -105,9 +108,9 @@ class GuardIT {
      * a failed fork.
      */
     @Test
+    @Requires(root = true)
     void a_guard_that_can_no_longer_fork_acts_in_bash_and_survives() throws Exception {
-        assumeTrue(System.getProperty("user.name").equals("root"), "the server's user has no other processes");
-        assumeTrue(Files.isExecutable(Path.of("/bin/bash")), "bash is not installed");
+        Needs.require(Files.isExecutable(Path.of("/bin/bash")), "bash");
         guard.markNoLease();
         long pid = startGuard(GuardFixture.FIRST, List.of("prlimit", "--nproc=10000:10000"));
         server.startInsertLoop();

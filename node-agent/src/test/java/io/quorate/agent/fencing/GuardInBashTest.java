@@ -1,8 +1,8 @@
 package io.quorate.agent.fencing;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +31,7 @@ class GuardInBashTest {
 
     @BeforeEach
     void start_guards_where_every_other_shell_is_missing() throws IOException {
-        assumeTrue(Files.isExecutable(BASH), "there is no bash");
+        Needs.require(Files.isExecutable(BASH), "bash");
         scene = new GuardFixture(directory);
         scene.guard.markNoLease();
         Path programs = Files.createDirectory(directory.resolve("programs"));

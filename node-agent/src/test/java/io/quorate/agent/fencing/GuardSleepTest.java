@@ -1,10 +1,10 @@
 package io.quorate.agent.fencing;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.agent.os.BootId;
 import io.quorate.agent.os.StandInServer;
+import io.quorate.consensus.needs.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,9 +24,9 @@ class GuardSleepTest {
     @BeforeAll
     static void require_shells_in_which_guards_sleep() throws Exception {
         String check = "[ -z \"$BASH_VERSION\" ] && /bin/bash -c '((BASH_VERSINFO[0] * 10 + BASH_VERSINFO[1] >= 52))'";
-        assumeTrue(
+        Needs.require(
                 new ProcessBuilder("sh", "-c", check).start().waitFor() == 0,
-                "guards sleep only with bash 5.2 or later, and a /bin/sh that is not bash");
+                "bash 5.2 or later, and a /bin/sh that is not bash");
     }
 
     @BeforeEach

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("endurance")
 @Tag("slow")
 @Timeout(900)
+@Tag("fencing")
 class StoppedAgentIT {
     private static final long SEED = Long.getLong("seed", 1);
     private static final int BOUNDARIES = Integer.getInteger("endurance.rounds", 1) > 1 ? 12 : 4;

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -15,6 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /** Tests finding and killing the processes of a real server that is busy committing. */
 @Timeout(300)
+@Tag("fencing")
 class DataDirectoryProcessesIT {
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectoryProcessesIT.class);
     private static final Duration DEADLINE = Duration.ofSeconds(30);

@@ -1,8 +1,8 @@
 package io.quorate.agent.os;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.quorate.consensus.needs.Needs;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,7 +21,9 @@ class ForeignLanguageTest {
     @Test
     void process_checks_work_in_any_locale() throws Exception {
         Path localedef = Path.of("/usr/bin/localedef");
-        assumeTrue(Files.isExecutable(localedef) && Files.exists(Path.of("/usr/share/i18n/locales/de_DE")));
+        Needs.require(
+                Files.isExecutable(localedef) && Files.exists(Path.of("/usr/share/i18n/locales/de_DE")),
+                "the package locales");
         Programs programs = new Programs();
         Path locale = directory.resolve("de_DE.UTF-8");
         programs.run(List.of(localedef.toString(), "-i", "de_DE", "-f", "UTF-8", locale.toString()), Map.of(), LIMIT);

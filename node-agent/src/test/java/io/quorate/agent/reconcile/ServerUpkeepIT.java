@@ -28,9 +28,11 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests how the agent handles manual changes to the roles and parameters that the cluster relies on. */
+@Tag("maintenance")
 class ServerUpkeepIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     /** This is the value that initdb writes. Without it, PostgreSQL 13 and 14 use a smaller default. */

@@ -2,7 +2,6 @@ package io.quorate.agent.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.agent.fencing.StandingFence;
 import io.quorate.agent.os.DurableFiles;
@@ -22,6 +21,7 @@ import io.quorate.consensus.model.SettingsVersion;
 import io.quorate.consensus.model.SyncSet;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
+import io.quorate.consensus.needs.Requires;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -32,9 +32,11 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the cluster-wide settings on a real server. */
+@Tag("maintenance")
 class NodeSettingsIT {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
@@ -185,8 +187,8 @@ class NodeSettingsIT {
     }
 
     @Test
+    @Requires(minPostgres = WITH_VIEW_OF_MAPS)
     void lines_of_pg_ident_conf_are_there_beside_the_agents_own_also_after_a_start() throws Exception {
-        assumeTrue(version() >= WITH_VIEW_OF_MAPS, "this PostgreSQL version does not show which maps it has read");
         PostgresSettings broken = new PostgresSettings(Map.of(), List.of(), List.of("staff /( app"));
         assertThat(a.nodeSettings().problems(broken, LIMIT))
                 .singleElement()

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Simulates policy changes and prints what the runs have covered. {@code -Dsimulation.seeds=N} sets the number of runs. */
 @ExtendWith(SuppressAgentLogs.class)
 @Tag("slow")
+@Tag("simulation")
 class PolicySimulationIT {
     private static final int COUNT = Integer.getInteger("simulation.seeds", 1000);
 

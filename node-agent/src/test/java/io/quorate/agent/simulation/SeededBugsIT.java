@@ -10,6 +10,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Checks that the simulation detects each injected bug within a limited number of seeds. */
 @Tag("slow")
 @ExtendWith(SuppressAgentLogs.class)
+@Tag("simulation")
 class SeededBugsIT {
     private static final int MAX_SEEDS = 1500;
 

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Runs the checks of {@link SimulationTest} with more seeds. */
 @ExtendWith(SuppressAgentLogs.class)
 @Tag("slow")
+@Tag("simulation")
 class SimulationIT {
     private static final int COUNT = 400;
 

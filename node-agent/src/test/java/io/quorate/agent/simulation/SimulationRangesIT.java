@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -23,6 +24,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @ExtendWith(SuppressAgentLogs.class)
 @EnabledIfSystemProperty(named = "simulation.record", matches = ".+")
+@Tag("simulation")
+@Tag("ranges")
+@Tag("slow")
 class SimulationRangesIT {
     private static final int CHUNK = 1000;
     private static final Path RECORD = Path.of(System.getProperty("simulation.record", ""));

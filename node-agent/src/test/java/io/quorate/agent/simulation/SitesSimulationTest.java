@@ -28,6 +28,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Simulates clusters with sites, cascading standbys and read replicas. {@code -Dsites.runs} sets the number of runs. */
 @ExtendWith(SuppressAgentLogs.class)
 @Tag("lengthy")
+@Tag("sampled")
 class SitesSimulationTest {
     private static final long SECOND = 1000 * Dice.MS;
     private static final int RUNS = Integer.getInteger("sites.runs", 20);

@@ -44,6 +44,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests a node that follows a plain server with TLS, whose pg_hba.conf is outside the data directory. */
 @Tag("slow")
+@Tag("sites")
 class SourceAccessIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String PASSWORD = TestServers.REPLICATION_PASSWORD;

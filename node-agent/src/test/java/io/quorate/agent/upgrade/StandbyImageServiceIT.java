@@ -14,8 +14,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("upgrade")
 class StandbyImageServiceIT {
     @Test
     void a_plaintext_caller_does_not_get_the_image() throws IOException {

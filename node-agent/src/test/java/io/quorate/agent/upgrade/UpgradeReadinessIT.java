@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 
 /** Runs the checks before a major upgrade, and the remedies that they print, on real servers of two versions. */
 @Tag("slow")
+@Tag("upgrade")
 class UpgradeReadinessIT {
     private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final String ROWS = "SELECT string_agg(i::text, ' ' ORDER BY i) FROM feed";

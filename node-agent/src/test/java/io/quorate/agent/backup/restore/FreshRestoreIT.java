@@ -47,6 +47,7 @@ import org.junit.jupiter.api.Test;
  * Restores the backups of one server on a new host, to every kind of target. A plain server represents the cluster that
  * is created there.
  */
+@Tag("restore")
 class FreshRestoreIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String ROWS = "SELECT string_agg(id::text, ' ' ORDER BY id) FROM public.t";

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Clones a standby for a rehearsal, and checks that nothing in the clone reaches the cluster or its publisher. */
 @Tag("slow")
+@Tag("adoption")
 class RehearsalIT {
     private final TestServers servers = TestServers.create(2);
     private final TestServer primary = servers.node(0);

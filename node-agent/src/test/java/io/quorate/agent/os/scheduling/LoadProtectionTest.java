@@ -1,11 +1,11 @@
 package io.quorate.agent.os.scheduling;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
 import io.quorate.agent.os.SchedulingClass;
+import io.quorate.consensus.needs.Needs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,8 +23,7 @@ class LoadProtectionTest {
     void agent_and_guards_get_a_real_time_priority_that_no_other_program_inherits()
             throws IOException, InterruptedException {
         List<String> probe = PriorityCommands.concat(WITH_CAPABILITY, List.of("chrt", "--rr", "2", "true"));
-        assumeTrue(
-                new Programs().run(probe, Map.of(), LIMIT).isSuccess(), "real-time priorities are not permitted here");
+        Needs.require(new Programs().run(probe, Map.of(), LIMIT).isSuccess(), "real-time priorities");
         String nice = "nice=" + ownNice();
 
         assertThat(run(WITH_CAPABILITY, "realtime,nice"))

@@ -39,6 +39,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests real standbys and rewinds that need WAL which only the operator's archive still has. */
+@Tag("rejoin")
 class ArchiveCatchUpIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String CONTENT = "SELECT count(*) || ' ' || sum(id) FROM t";

@@ -1,17 +1,18 @@
 package io.quorate.agent.postgres.datadir;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
 import io.quorate.agent.postgres.ServerLogConfig;
+import io.quorate.consensus.needs.Requires;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,13 +20,12 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that a rotation needs no free space. The agent's own log shares its volume with the files that every start
  * writes.
  */
+@Tag("maintenance")
 class ServerLogRotationIT {
     @Test
+    @Requires(root = true)
     void a_large_log_on_a_full_volume_is_reduced_to_its_tail(@TempDir Path volume)
             throws IOException, InterruptedException {
-        assumeThat(System.getProperty("user.name"))
-                .as("the test mounts a small volume")
-                .isEqualTo("root");
         run("mount", "-t", "tmpfs", "-o", "size=20m", "none", volume.toString());
         try {
             ServerFiles files = new ServerFiles(volume, volume);

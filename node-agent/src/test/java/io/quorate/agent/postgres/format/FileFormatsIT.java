@@ -27,9 +27,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares the decoders with the programs of the PostgreSQL version under test, on the files of one real server. */
+@Tag("rejoin")
+@Tag("versions")
 class FileFormatsIT {
     private static final int SEGMENT = 1 << 20;
     private static final Timeline FIRST = new Timeline(1);

@@ -14,8 +14,10 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("installation")
 class UnsupportedVersionIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String REFUSAL =

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
  * Tests the diagnosis of why a real standby, b, does not stream from its primary, a, and whether it can continue with
  * its data.
  */
+@Tag("rejoin")
 class UpstreamQuestionIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(10);
@@ -156,7 +157,6 @@ class UpstreamQuestionIT {
         servers.startStandby(b, a);
     }
 
-    @Tag("rewind")
     @Test
     void a_former_primary_that_wrote_more_has_diverged_and_one_that_did_not_fits() {
         servers.await(

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests which clients can connect and when, and that passwords do not leak. */
+@Tag("security")
 class AdmissionIT {
     private static final String RELOAD = "received SIGHUP, reloading configuration files";
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;

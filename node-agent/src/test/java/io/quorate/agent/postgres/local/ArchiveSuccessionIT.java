@@ -40,6 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests WAL archiving after a primary is lost before it has archived its last WAL, and after reserved timeline numbers
  * were never used.
  */
+@Tag("backup")
 class ArchiveSuccessionIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 

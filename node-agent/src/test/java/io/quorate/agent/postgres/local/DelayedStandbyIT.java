@@ -14,9 +14,11 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests a standby that replays WAL with a delay of one hour, as protection against operator errors. */
+@Tag("sites")
 class DelayedStandbyIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     /** A short time limit, which shows that no operation waits for the delay. */

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests PostgreSQL's TLS connections between nodes, and the handling of an invalid user certificate. */
+@Tag("security")
 class EncryptionIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String STREAMS = "SELECT ssl::text FROM pg_stat_ssl JOIN pg_stat_replication USING (pid)";

@@ -26,6 +26,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that manual actions on a server, bypassing the agent, do not create a second primary. */
+@Tag("fencing")
+@Tag("versions")
 class FenceIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final int PROMOTIONS = Integer.getInteger("fence.promotions", 6);

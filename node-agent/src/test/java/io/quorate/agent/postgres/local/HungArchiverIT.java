@@ -10,12 +10,14 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests that a hanging {@code archive_command} keeps PostgreSQL from exiting, but not from writing its shutdown
  * checkpoint.
  */
+@Tag("backup")
 class HungArchiverIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 

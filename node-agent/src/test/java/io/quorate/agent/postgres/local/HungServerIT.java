@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Timeout;
  * kill removes all processes.
  */
 @Timeout(300)
+@Tag("degradation")
 class HungServerIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the rewind of a server that was stopped during crash recovery. Its control file reports a clean shutdown. */
-@Tag("rewind")
 @Tag("slow")
+@Tag("rejoin")
 class InterruptedCrashRecoveryIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 

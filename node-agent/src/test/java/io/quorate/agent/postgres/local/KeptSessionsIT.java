@@ -2,7 +2,6 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.os.InputLimit;
@@ -17,6 +16,7 @@ import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.SyncSet;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
+import io.quorate.consensus.needs.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.Connection;
@@ -26,9 +26,11 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that operations for which clients wait reuse open sessions and avoid other unnecessary work. */
+@Tag("failover")
 class KeptSessionsIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String LOGIN = "connection authorized";
@@ -123,7 +125,7 @@ class KeptSessionsIT {
 
     @Test
     void a_standby_skips_zero_filling_only_while_clients_wait_for_it() throws Exception {
-        assumeTrue(servers.root().toFile().getUsableSpace() > 3L << 30);
+        Needs.require(servers.root().toFile().getUsableSpace() > 3L << 30, "3 GB of free space");
         Promotion promotion = ClusterStates.healthy().primary().orElseThrow();
         ClusterState established = ClusterStates.healthy()
                 .change()

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests a primary whose archive rejects all files, and which then becomes a standby. */
+@Tag("backup")
 class LateArchivingIT {
     private TestServers servers;
     private TestServer a;

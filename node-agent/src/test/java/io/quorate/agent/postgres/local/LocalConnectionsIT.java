@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the public socket, its {@code local} rules and further listen addresses with a real server. */
+@Tag("security")
 class LocalConnectionsIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String OTHER_ADDRESS = "127.0.0.9";

@@ -3,8 +3,11 @@ package io.quorate.agent.postgres.local;
 import io.quorate.agent.postgres.ServersUnderTest;
 import io.quorate.agent.postgres.SyncContract;
 import java.io.IOException;
+import org.junit.jupiter.api.Tag;
 
 /** Runs the synchronous replication contract tests against {@link LocalPostgresServer}. */
+@Tag("failover")
+@Tag("versions")
 public class LocalSyncContractIT extends SyncContract {
     @Override
     protected ServersUnderTest create() throws IOException {

@@ -19,6 +19,7 @@ import org.postgresql.replication.PGReplicationStream;
 
 /** Tests that the timeouts between Quorate's nodes do not apply to other replication clients and servers. */
 @Tag("slow")
+@Tag("slots")
 class LogicalReplicationIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 

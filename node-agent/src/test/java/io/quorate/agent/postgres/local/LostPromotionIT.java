@@ -6,6 +6,7 @@ import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin.Boundary;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.needs.Requires;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A server that is lost after its promotion and before its first checkpoint, which pg_rewind up to version 15 does not see by itself. */
-@Tag("rewind")
+@Tag("rejoin")
 class LostPromotionIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
@@ -78,6 +79,7 @@ class LostPromotionIT {
     }
 
     @Test
+    @Requires(maxPostgres = 18)
     void a_server_that_had_less_wal_than_the_new_primary_and_has_committed_is_rewound() throws IOException {
         servers.await(
                 () -> b.query("SELECT (to_regclass('kept') IS NOT NULL)::text").contains("true"),
@@ -91,6 +93,7 @@ class LostPromotionIT {
     }
 
     @Test
+    @Requires(maxPostgres = 18)
     void the_target_of_a_switchover_that_has_only_ended_recovery_is_rewound() throws IOException {
         losePromotion(false);
 
@@ -101,6 +104,7 @@ class LostPromotionIT {
 
     @Tag("slow")
     @Test
+    @Requires(maxPostgres = 18)
     void such_a_rewind_is_resumed_after_an_interruption() throws IOException {
         losePromotion(true);
         LocalPostgresServer server = b.restartAgent(boundary -> {
@@ -118,6 +122,7 @@ class LostPromotionIT {
 
     @Tag("slow")
     @Test
+    @Requires(maxPostgres = 18)
     void pg_control_is_restored_if_pg_rewind_fails_before_any_change() throws IOException {
         losePromotion(true);
         Path history = b.dataFile("pg_wal/00000003.history");
@@ -149,6 +154,7 @@ class LostPromotionIT {
 
     @Tag("slow")
     @Test
+    @Requires(maxPostgres = 18)
     void a_server_whose_replay_is_delayed_is_cloned() throws IOException {
         String config = losePromotionAndDelayReplay();
 
@@ -161,6 +167,7 @@ class LostPromotionIT {
 
     @Tag("slow")
     @Test
+    @Requires(maxPostgres = 18)
     void a_server_whose_replay_is_paused_keeps_none_of_its_own_changes() throws IOException {
         String config = losePromotionAndDelayReplay();
         b.execute("SELECT pg_wal_replay_pause()");

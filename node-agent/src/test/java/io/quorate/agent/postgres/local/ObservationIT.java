@@ -20,9 +20,11 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests what an observation of a server shows, even if the server does not respond. */
+@Tag("failover")
 class ObservationIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Timeout;
  * Tests an agent that stalls past its deadline during a promotion. The guard was armed beforehand and acts on its own.
  */
 @Timeout(300)
+@Tag("failover")
 class PausedPromotionIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final Path SCRIPT = Path.of("src/main/guard/guard.sh");

@@ -2,7 +2,6 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
@@ -11,6 +10,7 @@ import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.SyncSet;
 import io.quorate.consensus.model.WalPosition;
+import io.quorate.consensus.needs.Requires;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.Connection;
@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
  * Tests a server that responds but rejects the agent's usual login. Such a server is alive and must not be treated as
  * unresponsive.
  */
+@Tag("degradation")
 class RefusalIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String ROLE = "quorate_agent";
@@ -274,9 +275,9 @@ class RefusalIT {
     }
 
     @Test
+    @Requires(minPostgres = 17)
     void a_login_trigger_that_rejects_all_logins_blocks_neither_the_agent_nor_other_nodes() throws Exception {
         servers.makePrimary(a);
-        assumeThat(a.observe().version()).as("PostgreSQL 17 or later").matches("(1[7-9]|[2-9][0-9]).*");
         a.execute("CREATE FUNCTION no_entry() RETURNS event_trigger LANGUAGE plpgsql"
                 + " AS $$ BEGIN RAISE EXCEPTION 'logins are disabled'; END $$");
         a.execute("CREATE EVENT TRIGGER no_entry ON login EXECUTE FUNCTION no_entry()");

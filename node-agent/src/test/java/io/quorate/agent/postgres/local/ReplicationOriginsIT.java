@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /** Checks the recovery of a backup with more replication origins than PostgreSQL allows by default. Each subscription has one. */
 @Tag("slow")
+@Tag("restore")
 class ReplicationOriginsIT {
     @Test
     void a_backup_with_eleven_replication_origins_is_recovered() throws Exception {

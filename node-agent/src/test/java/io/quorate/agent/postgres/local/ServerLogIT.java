@@ -1,7 +1,6 @@
 package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
@@ -10,6 +9,7 @@ import io.quorate.agent.postgres.ServerLogConfig;
 import io.quorate.agent.postgres.datadir.FormerServerLog;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.ServerLog;
+import io.quorate.consensus.needs.Requires;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -21,9 +21,11 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests a real server whose log is outside the state directory, as on Debian. */
+@Tag("maintenance")
 class ServerLogIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
@@ -108,11 +110,9 @@ class ServerLogIT {
     }
 
     @Test
+    @Requires(root = true)
     void neither_an_unusable_path_nor_a_full_volume_prevents_a_promotion_or_hides_the_cause_of_a_failure()
             throws IOException, InterruptedException {
-        assumeThat(System.getProperty("user.name"))
-                .as("the test mounts a small volume")
-                .isEqualTo("root");
         useLog(directory);
         a.done(a.server().startFenced(LIMIT));
         servers.promote(a, 2);

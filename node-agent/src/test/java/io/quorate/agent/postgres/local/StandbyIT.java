@@ -24,9 +24,11 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the path from an empty disk to a primary with a standby, and a takeover by the standby. */
+@Tag("failover")
 class StandbyIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 

@@ -37,6 +37,8 @@ import org.junit.jupiter.api.Test;
  * Tests the restart of a primary without recovery. The lease check runs while the fence directories are missing, so the
  * tests use it to interfere at that step.
  */
+@Tag("fencing")
+@Tag("versions")
 class StartLockIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String ROWS = "SELECT count(*)::text FROM cache";

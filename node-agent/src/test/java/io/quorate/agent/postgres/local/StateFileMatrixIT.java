@@ -27,6 +27,7 @@ import org.junit.jupiter.api.TestFactory;
 
 /** Applies every fault to every file that the agent has written for a standby, and starts the standby again. */
 @Tag("slow")
+@Tag("damage")
 class StateFileMatrixIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final Epoch EPOCH = new Epoch(2);

@@ -16,12 +16,14 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests on a real server how a change of the synchronous standby list is confirmed, which steps are repeated after an
  * agent restart, and how the promise is kept.
  */
+@Tag("failover")
 class SyncProofIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final Duration TOO_SHORT = Duration.ofSeconds(3);

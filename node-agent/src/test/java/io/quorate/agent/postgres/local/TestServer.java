@@ -1,7 +1,6 @@
 package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.agent.backup.ServerBackups;
 import io.quorate.agent.backup.engine.BackupChoice;
@@ -385,11 +384,8 @@ public final class TestServer {
                 DataDirectoryProbe.majorVersion(settings().data()).orElseThrow()));
     }
 
-    /** Suspends the checkpointer for a promotion, and returns its PID. Skips the test from version 19 on, whose promotion waits for every process. */
+    /** Suspends the checkpointer, and returns its PID. From version 19 on, a promotion would wait for it. */
     public long suspendCheckpointer() throws IOException {
-        assumeTrue(
-                DataDirectoryProbe.majorVersion(settings.data()).orElseThrow() < 19,
-                "the promotion would wait for the checkpointer");
         long pid = Long.parseLong(query("SELECT pid::text FROM pg_stat_activity WHERE backend_type = 'checkpointer'")
                 .get(0));
         StandInServer.signal("-STOP", pid);

@@ -8,12 +8,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The tests start hundreds of servers. If each leaked its shared memory, PostgreSQL could no longer start on the
  * machine after a few runs.
  */
+@Tag("failover")
 class TestServersIT {
     @Test
     void a_frozen_server_leaves_neither_its_segment_nor_files_in_shared_memory() throws IOException {

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Shows why timeline numbers are reserved, and tests that the reservation is enforced. */
+@Tag("rejoin")
 class TimelineIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
@@ -50,7 +51,6 @@ class TimelineIT {
         servers.close();
     }
 
-    @Tag("rewind")
     @Test
     void without_a_reservation_two_promotions_take_the_same_number_and_a_rewind_sees_no_difference()
             throws IOException {
@@ -75,7 +75,6 @@ class TimelineIT {
         assertThat(rewind.output()).contains("no rewind required");
     }
 
-    @Tag("rewind")
     @Test
     void reserved_numbers_differ_and_the_one_that_lost_is_rewound() {
         servers.promote(b, 3);

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests a standby that is interrupted while it switches to the timeline of a new primary. */
+@Tag("rejoin")
 class TimelineSwitchIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final int PAGE = 8192;
@@ -115,7 +116,6 @@ class TimelineSwitchIT {
         assertThat(there.timeline()).isEqualTo(new Timeline(3));
     }
 
-    @Tag("rewind")
     @Test
     void a_rewind_with_nothing_to_undo_leaves_the_standby_on_the_primarys_timeline() throws IOException {
         c.done(c.server().stopFast(LIMIT));

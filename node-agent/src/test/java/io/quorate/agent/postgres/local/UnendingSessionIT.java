@@ -17,12 +17,14 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests sessions that are stuck in a call that PostgreSQL cannot interrupt. Such a session ignores termination
  * requests, so anything that waits for it would wait forever.
  */
+@Tag("degradation")
 class UnendingSessionIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 

@@ -1,11 +1,11 @@
 package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.consensus.needs.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,9 +16,11 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the cause of a failed start is determined wherever PostgreSQL logs, and in any language. */
+@Tag("degradation")
 class UnheardStartIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String ELSEWHERE = "logging_collector = on\nlog_destination = csvlog\n";
@@ -56,7 +58,7 @@ class UnheardStartIT {
         useGermanLocale();
         Files.writeString(a.settings().userConfig(), "lc_messages = 'de_DE.UTF-8'\n");
         a.done(a.server().startFenced(LIMIT));
-        assumeTrue(a.log().contains("Datenbanksystem"), "this PostgreSQL has no German translation");
+        Needs.requirePostgresFeature(a.log().contains("Datenbanksystem"), "the German translation");
         a.done(a.server().stopFast(LIMIT));
         breakSlot();
 
@@ -99,7 +101,7 @@ class UnheardStartIT {
         Path languages = Files.createDirectory(servers.root().resolve("languages"));
         ProgramRun made = new Programs()
                 .run(List.of("localedef", "-i", "de_DE", "-f", "UTF-8", languages + "/de_DE.UTF-8"), Map.of(), LIMIT);
-        assumeTrue(made.isSuccess(), "the package locales is missing: " + made.summary());
+        Needs.require(made.isSuccess(), "the package locales");
         Path binaries = Files.createDirectory(servers.root().resolve("bin"));
         try (Stream<Path> programs = Files.list(a.settings().binaries())) {
             for (Path program : programs.toList()) {

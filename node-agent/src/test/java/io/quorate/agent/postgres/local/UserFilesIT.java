@@ -1,10 +1,9 @@
 package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.agent.os.RawText;
-import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
+import io.quorate.consensus.needs.Requires;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,9 +13,11 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests how PostgreSQL handles the user's files, and files left by a power failure. */
+@Tag("maintenance")
 class UserFilesIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String COMMENT = "# B\u00fcro \u0085\r\n";
@@ -83,9 +84,9 @@ class UserFilesIT {
     }
 
     @Test
+    @Requires(minPostgres = 16)
     void hba_rules_can_be_included_from_a_sibling_file_since_version_16() throws IOException, SQLException {
         servers.initialise(a);
-        assumeTrue(DataDirectoryProbe.majorVersion(a.settings().data()).orElseThrow() >= 16);
         Path included = a.settings().userHba().resolveSibling("more.conf");
         Files.writeString(included, "host all all all scram-sha-256\n");
         Files.writeString(a.settings().userHba(), "include more.conf\n");

@@ -12,9 +12,11 @@ import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the monitoring statistics against real servers. */
+@Tag("monitoring")
 class ServerCheckupIT {
     private static final Duration LIMIT = Duration.ofSeconds(20);
     private static final long SOME_WAL = 1 << 20;

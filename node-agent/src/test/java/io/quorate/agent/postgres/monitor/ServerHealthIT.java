@@ -14,7 +14,6 @@ import static io.quorate.agent.observation.HealthCondition.WRAPAROUND_NEAR;
 import static io.quorate.agent.observation.HealthCondition.XID_LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthIssue;
@@ -24,7 +23,6 @@ import io.quorate.agent.os.Programs;
 import io.quorate.agent.os.StandInServer;
 import io.quorate.agent.pki.ExpiredCertificate;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.local.TakenConnections;
 import io.quorate.agent.postgres.local.TestServer;
@@ -36,6 +34,7 @@ import io.quorate.consensus.model.PostgresSettings;
 import io.quorate.consensus.model.SettingsVersion;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
+import io.quorate.consensus.needs.Requires;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,12 +47,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Compares what the health checks report with what a real client experiences. Each poll advances the clock of the
  * checks, so that no test has to wait for a timeout.
  */
+@Tag("monitoring")
 class ServerHealthIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
@@ -286,11 +287,10 @@ class ServerHealthIT {
         write();
     }
 
+    /** In version 13, pg_rewind creates a temporary table. */
     @Test
+    @Requires(minPostgres = 14)
     void a_standby_is_cloned_and_a_former_primary_is_rewound_at_the_wraparound_limit() throws Exception {
-        assumeThat(DataDirectoryProbe.majorVersion(a.settings().data()).orElseThrow())
-                .as("pg_rewind 13 creates a temporary table")
-                .isGreaterThan(13);
         TestServer b = servers.node(1);
         lockOldTable();
         simulateAge("relfrozenxid", "datfrozenxid", "txid_current()", 2_147_483_647 - 500_000);
@@ -411,8 +411,8 @@ class ServerHealthIT {
     }
 
     @Test
+    @Requires(root = true)
     void a_tablespace_without_space_or_inodes_is_reported() throws Exception {
-        assumeThat(System.getProperty("user.name")).as("mounts a small volume").isEqualTo("root");
         Path volume = Files.createDirectory(servers.root().resolve("volume"));
         run("mount", "-t", "tmpfs", "-o", "size=32m,nr_inodes=20,mode=700,uid=postgres", "none", volume.toString());
         try {

@@ -16,11 +16,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Observes real servers whose health query is late, because a function that it calls computes or sleeps until the test lets it return. */
 @Timeout(300)
+@Tag("degradation")
 class SlowServerIT {
     private static final String DELAYING_FUNCTION = """
             CREATE FUNCTION pg_catalog.pg_is_in_recovery() RETURNS boolean VOLATILE LANGUAGE plpgsql AS $$

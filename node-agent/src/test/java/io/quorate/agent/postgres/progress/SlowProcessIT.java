@@ -22,11 +22,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Slows down one process of a real server with signals, so that an operation takes longer than its time limit. */
 @Timeout(120)
+@Tag("degradation")
 class SlowProcessIT {
     private static final Duration STALL = Duration.ofSeconds(3);
 

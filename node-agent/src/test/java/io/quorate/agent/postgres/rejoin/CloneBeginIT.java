@@ -2,7 +2,6 @@ package io.quorate.agent.postgres.rejoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.os.ProgramRun;
@@ -14,6 +13,7 @@ import io.quorate.agent.postgres.local.TakenSenders;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.consensus.needs.Requires;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -28,12 +28,14 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests that the requirements of a clone or a rewind are checked while the standby is running, so that it keeps running
  * with its data if one is not met.
  */
+@Tag("rejoin")
 class CloneBeginIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
@@ -91,8 +93,8 @@ class CloneBeginIT {
     }
 
     @Test
+    @Requires(root = true)
     void without_disk_space_for_a_second_copy_nothing_is_stopped_and_the_sizes_are_reported() throws Exception {
-        assumeThat(System.getProperty("user.name")).as("mounts a small disk").isEqualTo("root");
         Path home = Files.createDirectories(b.settings().data().getParent());
         mount("-t", "tmpfs", "-o", "size=400m,mode=755", "none", home.toString());
         try {

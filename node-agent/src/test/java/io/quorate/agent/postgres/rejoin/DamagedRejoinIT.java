@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that a rewind or a clone does not spread missing relation data, and that a node remembers its damage. */
 @Tag("slow")
+@Tag("rejoin")
 class DamagedRejoinIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String ROWS = " AS SELECT generate_series(1, 3000) id";

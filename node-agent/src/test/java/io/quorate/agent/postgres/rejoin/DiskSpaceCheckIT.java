@@ -1,20 +1,22 @@
 package io.quorate.agent.postgres.rejoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.quorate.consensus.needs.Requires;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
+@Tag("rejoin")
 class DiskSpaceCheckIT {
     @Test
+    @Requires(root = true)
     void a_completely_full_volume_is_a_shortage(@TempDir Path volume) throws IOException, InterruptedException {
-        assumeThat(System.getProperty("user.name")).as("mounts a small volume").isEqualTo("root");
         DiskSpaceCheck space = new DiskSpaceCheck();
         space.add(volume.resolve("copy"), 4096);
         run("mount", "-t", "tmpfs", "-o", "size=1m", "none", volume.toString());

@@ -25,7 +25,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the WAL that a rejoin discards is retained, summarized and reported. */
-@Tag("rewind")
+@Tag("rejoin")
+@Tag("versions")
 class DivergentWalIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final long LARGE_QUOTA = 1L << 30;

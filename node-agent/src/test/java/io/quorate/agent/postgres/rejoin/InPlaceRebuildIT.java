@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the delta restore over a node's own data. */
+@Tag("rejoin")
 class InPlaceRebuildIT extends RebuildFixture {
     private int starts;
 

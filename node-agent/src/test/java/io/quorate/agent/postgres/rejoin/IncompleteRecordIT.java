@@ -21,6 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a standby that has received more WAL from the former primary than the new primary has, and has not replayed it. */
+@Tag("rejoin")
+@Tag("versions")
 class IncompleteRecordIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String ROWS = "SELECT id::text FROM kept ORDER BY 1";

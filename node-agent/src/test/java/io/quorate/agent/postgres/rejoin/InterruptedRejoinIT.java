@@ -22,6 +22,7 @@ import java.util.function.Function;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * which is recreated after a failed test. Each test leaves a primary and a standby, in either order.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("rejoin")
 class InterruptedRejoinIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 

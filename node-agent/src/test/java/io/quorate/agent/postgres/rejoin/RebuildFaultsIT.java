@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests rebuilds during which the cluster, the repository or pgBackRest changes or fails. */
 @Tag("slow")
+@Tag("rejoin")
 class RebuildFaultsIT extends RebuildFixture {
     RebuildFaultsIT() throws IOException {}
 

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the choice between a backup, a standby and the primary. */
 @Tag("slow")
+@Tag("rejoin")
 class RebuildSourcesIT extends RebuildFixture {
     RebuildSourcesIT() throws IOException {}
 

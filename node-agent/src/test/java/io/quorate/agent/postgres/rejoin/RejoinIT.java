@@ -34,6 +34,8 @@ import org.junit.jupiter.api.Test;
  * Tests how a diverged or outdated node rejoins by rewind or clone, and that it never runs on a partially copied data
  * directory.
  */
+@Tag("rejoin")
+@Tag("versions")
 class RejoinIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 

@@ -13,6 +13,7 @@ import io.quorate.agent.postgres.local.StallingRelay;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import io.quorate.agent.postgres.wal.WalSegments;
+import io.quorate.consensus.needs.Requires;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,9 +24,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests rewinding node a, the former primary, while both nodes recycle WAL and while the source, node b, fails. */
+@Tag("rejoin")
+@Tag("versions")
 class RewindWalIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String CONTENT = "SELECT count(*) || ' ' || sum(id) || ' ' || sum(version) FROM accounts";
@@ -107,6 +111,7 @@ class RewindWalIT {
     }
 
     @Test
+    @Requires(maxPostgres = 18)
     void the_divergent_wal_is_saved_during_the_first_checkpoint_of_the_source_and_pg_rewind_waits_for_it()
             throws Exception {
         diverge();

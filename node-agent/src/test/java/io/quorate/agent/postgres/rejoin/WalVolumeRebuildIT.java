@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests a configured WAL directory, with segments that are too large for PostgreSQL's default min_wal_size. */
 @Tag("slow")
+@Tag("rejoin")
 class WalVolumeRebuildIT extends RebuildFixture {
     private final Path volume = backedUp.directory("wal");
 

@@ -1,13 +1,11 @@
 package io.quorate.agent.postgres.slots;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.quorate.agent.decision.operator.TestCluster;
 import io.quorate.agent.observation.SlotReport;
 import io.quorate.agent.observation.SlotReport.Status;
 import io.quorate.agent.os.StandInServer;
-import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
@@ -19,6 +17,7 @@ import io.quorate.consensus.model.PostgresSettings;
 import io.quorate.consensus.model.SettingsVersion;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.SyncSet;
+import io.quorate.consensus.needs.Requires;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -32,9 +31,13 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the failover slots of PostgreSQL 17 and later. */
+@Tag("slots")
+@Tag("versions")
+@Requires(minPostgres = 17)
 class FailoverSlotsIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String CHANGES = "SELECT data FROM pg_logical_slot_get_changes('changes', NULL, NULL)";
@@ -56,8 +59,6 @@ class FailoverSlotsIT {
         a = servers.node(0);
         b = servers.node(1);
         servers.initialise(a);
-        assumeThat(DataDirectoryProbe.majorVersion(a.settings().data()).orElseThrow())
-                .isGreaterThanOrEqualTo(17);
         for (TestServer node : List.of(a, b)) {
             Files.writeString(node.settings().userConfig(), "wal_level = logical\n");
             agents.put(node, node.nodeSettings());
@@ -246,9 +247,8 @@ class FailoverSlotsIT {
     }
 
     @Test
+    @Requires(minPostgres = 19)
     void a_clone_of_version_19_gets_a_copy_at_the_wal_level_replica() throws IOException {
-        assumeThat(DataDirectoryProbe.majorVersion(a.settings().data()).orElseThrow())
-                .isGreaterThanOrEqualTo(19);
         a.query(CREATE);
         Files.writeString(b.settings().userConfig(), "wal_level = replica\n");
 

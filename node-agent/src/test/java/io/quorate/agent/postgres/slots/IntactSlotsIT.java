@@ -21,9 +21,11 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the agents neither drop nor block a slot whose consumer has missed nothing. */
+@Tag("slots")
 class IntactSlotsIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final PermanentSlot CHANGES = new PermanentSlot("changes", "postgres", "test_decoding");

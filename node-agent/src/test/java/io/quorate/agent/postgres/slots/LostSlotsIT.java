@@ -17,9 +17,11 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests replication slots that PostgreSQL has invalidated because they retained more WAL than allowed. */
+@Tag("slots")
 class LostSlotsIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String STATUS =

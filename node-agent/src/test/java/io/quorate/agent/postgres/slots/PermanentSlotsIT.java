@@ -38,6 +38,7 @@ import org.postgresql.replication.LogSequenceNumber;
 import org.postgresql.replication.PGReplicationStream;
 
 /** Tests permanent replication slots on real servers. Node a is the primary, and b is its standby. */
+@Tag("slots")
 class PermanentSlotsIT {
     private static final Duration LIMIT = Duration.ofSeconds(30);
     /** A database other than the one that the agents connect to. */

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that a consumer cannot create a lost slot again. Node a is the primary or the source, and b is its standby. */
 @Tag("slow")
+@Tag("slots")
 class SlotPlaceholdersIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
     private static final String SLOTS =

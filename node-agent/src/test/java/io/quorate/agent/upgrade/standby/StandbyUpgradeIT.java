@@ -46,6 +46,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Upgrades a real standby, with interruptions and with data that must not be kept. */
 @Tag("slow")
+@Tag("upgrade")
 class StandbyUpgradeIT {
     private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final String SUM = "SELECT sum(i) FROM t";
