@@ -85,10 +85,10 @@ public final class LocalCluster implements ObservedCluster, AutoCloseable {
         this.adopted = adopted;
         this.location = location;
         this.directory = location.directory();
-        environment.putAll(settings);
         if (!REQUESTED_VERSION.containsValue("")) {
             environment.putAll(REQUESTED_VERSION);
         }
+        environment.putAll(settings);
         environment.put("PG_CLUSTER_CONF_ROOT", location.folder() + "/no-debian-clusters");
         environment.put("HOME", location.folder().toString());
         environment.put("JAVA_HOME", requireNonNull(System.getProperty("java.home")));

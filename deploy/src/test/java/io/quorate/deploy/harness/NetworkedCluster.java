@@ -75,7 +75,10 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
         return up(new ClusterShape(NAMES.size(), false, Map.of(), isEager), Map.of(), 0, 0);
     }
 
-    /** Creates and starts a cluster with the given site for each node. See {@link NodeNetwork#divide} for the times. */
+    /**
+     * Creates and starts a cluster with the given site for each node. See {@link NodeNetwork#divide} for the times.
+     * With a round trip of 0, all sites share one network, which needs no VDE.
+     */
     public static NetworkedCluster up(ClusterShape shape, Map<String, String> sites, int roundTrip, int jitter)
             throws IOException {
         return up(shape, sites, roundTrip, jitter, Optional.empty());
@@ -94,7 +97,7 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
         flushes.ifPresent(network::preload);
         NetworkedCluster cluster = new NetworkedCluster(programs, network, shape, sites);
         try {
-            network.divide(sites, roundTrip, jitter, cluster.home.directory());
+            network.divide(roundTrip == 0 ? Map.of() : sites, roundTrip, jitter, cluster.home.directory());
             cluster.bootstrap(shape.isEager());
             return cluster;
         } catch (IOException | RuntimeException | Error e) {

@@ -145,8 +145,17 @@ public final class NodeNetwork implements AutoCloseable {
 
     /** Partitions a node from the other nodes, but not from this machine, by giving them wrong hardware addresses. */
     public void partitionFromNodes(String node) {
+        partitionFromNodesOutside(List.of(node), node);
+    }
+
+    /** Partitions a group from the other nodes. Its members still reach each other and this machine. */
+    public void partitionGroup(List<String> group) {
+        group.forEach(node -> partitionFromNodesOutside(group, node));
+    }
+
+    private void partitionFromNodesOutside(List<String> group, String node) {
         for (String other : nodes) {
-            if (!other.equals(node)) {
+            if (!group.contains(other)) {
                 ip("-n", namespace(node), "neigh", "replace", address(other), "lladdr", UNUSED_MAC, "dev", "eth0");
                 ip("-n", namespace(other), "neigh", "replace", address(node), "lladdr", UNUSED_MAC, "dev", "eth0");
             }

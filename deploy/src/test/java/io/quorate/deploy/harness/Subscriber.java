@@ -55,6 +55,11 @@ public final class Subscriber implements AutoCloseable {
                 () -> server.query("SELECT srsubstate FROM pg_subscription_rel").equals("r"));
     }
 
+    /** Enables or disables the subscription. */
+    public void setEnabled(boolean isEnabled) {
+        server.query("ALTER SUBSCRIPTION orders_sub " + (isEnabled ? "ENABLE" : "DISABLE"));
+    }
+
     /** Stops the load, asserts that the subscriber's table becomes equal to the primary's, and returns its IDs. */
     public Set<Long> assertEqualsPrimary(InsertLoad load) throws SQLException {
         load.close();

@@ -24,16 +24,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.locks.LockSupport;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Loses sites and the links between them under a writing client, with real delays between the sites. */
-@Tag("slow")
+/** Loses sites and the links between them under a writing client, mostly with real delays between the sites. */
 @Tag("sites")
-@Requires(
-        namespaces = true,
-        tools = {"vde-switch", "vde-wirefilter"})
+@Requires(namespaces = true)
 class SitesIT {
     private static final ClusterShape FOUR_AND_A_WITNESS = new ClusterShape(5, true, Map.of());
     private static final Map<String, String> TWO_AND_TWO =
@@ -43,11 +41,33 @@ class SitesIT {
     /** By this time after a fault, the lease has expired and a lost standby has been replaced. */
     private static final Duration REACTION = Duration.ofSeconds(12);
 
+    /** Long enough for many commits, if a standby in the primary's site could acknowledge them. */
+    private static final Duration ISOLATION = Duration.ofSeconds(1);
+
+    @Test
+    void no_acknowledged_row_is_lost_with_the_site_of_the_primary() throws IOException, SQLException {
+        try (NetworkedCluster cluster = NetworkedCluster.up(FOUR_AND_A_WITNESS, TWO_AND_TWO, 0, 0);
+                InsertLoad load = InsertLoad.start(cluster.jdbcUrl())) {
+            Trial trial = new Trial(cluster, TWO_AND_TWO, load);
+            trial.begin();
+
+            cluster.network.partitionGroup(trial.nodesOf("west"));
+            LockSupport.parkNanos(ISOLATION.toNanos());
+            trial.lose("west");
+
+            trial.awaitWrites("site west");
+        }
+    }
+
+    @Tag("slow")
+    @Requires(tools = {"vde-switch", "vde-wirefilter"})
     @Test
     void two_sites_and_a_witness_survive_the_loss_of_each_site_and_link() throws IOException, SQLException {
         loseSitesAndLinks(FOUR_AND_A_WITNESS, TWO_AND_TWO);
     }
 
+    @Tag("slow")
+    @Requires(tools = {"vde-switch", "vde-wirefilter"})
     @Test
     void three_sites_survive_the_loss_of_each_site_and_link() throws IOException, SQLException {
         loseSitesAndLinks(ClusterShape.ofData(3), ONE_EACH);
@@ -93,6 +113,8 @@ class SitesIT {
         }
     }
 
+    @Tag("slow")
+    @Requires(tools = {"vde-switch", "vde-wirefilter"})
     @Test
     @Tag("round-trips")
     void long_round_trips_change_neither_the_primary_nor_the_synchronous_standbys() throws IOException, SQLException {
@@ -129,6 +151,8 @@ class SitesIT {
         }
     }
 
+    @Tag("slow")
+    @Requires(tools = {"vde-switch", "vde-wirefilter"})
     @Test
     void a_cascaded_standby_saves_one_stream_and_needs_no_clone() throws IOException, SQLException {
         try (NetworkedCluster cluster = NetworkedCluster.up(FOUR_AND_A_WITNESS, TWO_AND_TWO, 40, 0);

@@ -27,7 +27,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests two Quorate clusters of which one follows the other. Needs root. */
-@Tag("slow")
 @Tag("sites")
 @Requires(namespaces = true)
 class StandbyClusterIT {
@@ -49,16 +48,32 @@ class StandbyClusterIT {
     }
 
     @Test
+    void a_site_switchover_loses_no_write_and_the_former_source_follows_without_a_clone() throws Exception {
+        active = new HostedCluster(hosts, "west", List.of("n1"));
+        standby = new HostedCluster(hosts, "east", List.of("n4"));
+        createActive();
+        createStandby("");
+        try (InsertLoad load = startLoad();
+                WritableWatch watch = WritableWatch.on(List.of(probe("n1"), probe("n4")))) {
+            active.succeed(demote());
+            assertThat(standby.succeed(PROMOTE)).contains("no loss");
+            swap(load, "site switchover");
+
+            watch.assertOneAfterTheOther();
+            Set<Long> acknowledged = load.acknowledgements().ids();
+            awaitRows("n4", acknowledged);
+            awaitRows("n1", acknowledged);
+        }
+        assertThat(standby.logged("n1", CLONE)).isZero();
+    }
+
+    @Tag("slow")
+    @Test
     void site_switchovers_lose_no_write_and_need_no_clone_even_if_processes_are_killed() throws Exception {
         createActive();
         createStandby("");
         long clones = hosts.records().split(CLONE, -1).length;
-        try (InsertLoad load = InsertLoad.start(
-                        url(active.addresses() + "," + standby.addresses())
-                                + "&targetServerType=primary&hostRecheckSeconds=0",
-                        "rows",
-                        Duration.ofMillis(300),
-                        "SELECT " + TIMELINE);
+        try (InsertLoad load = startLoad();
                 WritableWatch watch =
                         WritableWatch.on(HOSTS.stream().map(this::probe).toList())) {
             for (int round = 0; round < Integer.getInteger("standby.switchovers", 10); round++) {
@@ -138,6 +153,7 @@ class StandbyClusterIT {
         standby.await("reports no second primary", status -> !status.hasProblem("source_is_primary", ""));
     }
 
+    @Tag("slow")
     @Test
     void a_standby_cluster_reads_the_repository_of_its_source_and_never_writes_to_it() throws Exception {
         active = new HostedCluster(hosts, "west", List.of("n1"));
@@ -192,6 +208,7 @@ class StandbyClusterIT {
         active.succeed("backup verify");
     }
 
+    @Tag("slow")
     @Test
     void one_timeline_number_with_two_histories_forces_a_clone() throws Exception {
         active = new HostedCluster(hosts, "west", List.of("n1"));
@@ -230,6 +247,7 @@ class StandbyClusterIT {
         assertThat(hosts.records()).contains("has another history");
     }
 
+    @Tag("slow")
     @Test
     void access_stays_as_strict_as_on_the_source_through_a_rehearsal() throws Exception {
         active = new HostedCluster(hosts, "west", List.of("n1"));
@@ -275,6 +293,15 @@ class StandbyClusterIT {
         standby.create("--source 'host=" + active.addresses() + " password=" + active.password("replication") + "' "
                 + options);
         standby.awaitFollowing();
+    }
+
+    /** Starts an application that writes to whichever cluster has a primary. */
+    private InsertLoad startLoad() throws SQLException {
+        return InsertLoad.start(
+                url(active.addresses() + "," + standby.addresses()) + "&targetServerType=primary&hostRecheckSeconds=0",
+                "rows",
+                Duration.ofMillis(300),
+                "SELECT " + TIMELINE);
     }
 
     private String demote() {

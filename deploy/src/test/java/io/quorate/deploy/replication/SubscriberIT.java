@@ -11,16 +11,47 @@ import io.quorate.deploy.harness.MeasurementTable;
 import io.quorate.deploy.harness.Subscriber;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Protects the slot of a plain subscription, and leaves a second slot unprotected. */
-@Tag("slow")
+/** Changes the primary while a PostgreSQL server outside the cluster subscribes to a table. */
 @Tag("slots")
 class SubscriberIT {
     private static final String READ_FORGOTTEN = "SELECT count(*) FROM pg_logical_slot_peek_binary_changes("
             + "'forgotten', NULL, 1, 'proto_version', '1', 'publication_names', 'orders_pub')";
 
+    /** The cluster always runs PostgreSQL 17, which {@code up} downloads if necessary. */
+    @Test
+    void a_lagging_subscriber_of_a_failover_slot_misses_no_row_after_a_failover() throws IOException, SQLException {
+        try (LocalCluster cluster = LocalCluster.up(3, Map.of(LocalCluster.POSTGRESQL, "17"));
+                InsertLoad load = Subscriber.publish(cluster);
+                Subscriber subscriber = new Subscriber(cluster)) {
+            // The subscriber may run an earlier version, which cannot create a failover slot.
+            cluster.queryPrimary(
+                    "SELECT pg_create_logical_replication_slot('orders_sub', 'pgoutput', failover => true)");
+            subscriber.subscribe("WITH (create_slot = false)");
+            new LogicalSlots(cluster).await("protected", "orders_sub");
+            Incident incident = Incident.in(cluster, new MeasurementTable());
+            subscriber.setEnabled(false);
+            String isActive = "SELECT active FROM pg_replication_slots WHERE slot_name = 'orders_sub'";
+            cluster.awaitThat(
+                    "the subscriber has disconnected",
+                    Subscriber.TIMEOUT,
+                    () -> cluster.queryPrimary(isActive).equals("f"));
+            int received = load.count();
+            cluster.awaitThat("rows that the subscriber lacks", Incident.WRITABLE, () -> load.count() > received + 10);
+
+            cluster.crash(incident.primary(), "host");
+            incident.awaitSuccessor(load);
+            subscriber.setEnabled(true);
+            incident.start(incident.primary());
+
+            subscriber.assertEqualsPrimary(load);
+        }
+    }
+
+    @Tag("slow")
     @Test
     void switchovers_keep_a_protected_slot_and_report_the_loss_of_an_unprotected_one()
             throws IOException, SQLException {
