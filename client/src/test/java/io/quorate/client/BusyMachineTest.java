@@ -21,9 +21,11 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the client against agents that are healthy but slow, and on an overloaded machine. */
+@Tag("lengthy")
 class BusyMachineTest {
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final PauseReply PAUSED = PauseReply.newBuilder()

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that {@code up} creates the agent's class data sharing archive once, using a stub agent. The tests on real
  * nodes cover the effect of the archive.
  */
+@Tag("slow")
 class ClassRecordTest {
     private static final String CREATING_ARCHIVE = "creating a class data sharing archive";
 

@@ -11,10 +11,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests which processes {@code deploy/local/crash} kills, which it leaves alone, and which are restarted. */
+@Tag("slow")
 class LocalCrashTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
 

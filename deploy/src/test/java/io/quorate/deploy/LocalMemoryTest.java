@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests which cluster the scripts of {@code deploy/local} use by default, and when they stop waiting for processes that
  * do not exit.
  */
+@Tag("slow")
 class LocalMemoryTest {
     private static final String LOCAL =
             Path.of(System.getProperty("basedir", "")).toAbsolutePath() + "/local/";

@@ -59,7 +59,6 @@ class OverloadIT {
         return plans;
     }
 
-    @Tag("chaos-smoke")
     @ParameterizedTest(name = "{0}")
     @MethodSource("plans")
     void every_session_is_killed_before_the_new_primary_commits(Plan plan) {

@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests quorum recovery in a cluster of n1 to n5 in which only n2 and n4 survive. */
@@ -207,6 +208,7 @@ class RecoverQuorumCommandTest {
         assertNothingDone(run("--confirm", "demo"), ExitCode.REFUSED, "no quorum recovery is needed");
     }
 
+    @Tag("lengthy")
     @Test
     void every_survivor_has_to_answer_or_nothing_is_done() {
         n4.service().plan(observer -> {});

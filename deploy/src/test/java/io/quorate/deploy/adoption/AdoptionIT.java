@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the full lifecycle of an existing database: adoption into a cluster, a failover, and detaching it again. */
 @Tag("adoption")
 @Tag("versions")
+@Tag("slow")
 class AdoptionIT {
     private static final int NODES = 3;
     private static final Duration REPLAYED = Duration.ofSeconds(30);
@@ -45,7 +46,6 @@ class AdoptionIT {
      * A foreign server is not stopped when the agent starts, or when the node is stopped or removed from the cluster.
      * The cluster's own server would be stopped.
      */
-    @Tag("slow")
     @Test
     void a_foreign_server_keeps_running_whatever_happens_to_the_node() throws IOException {
         try (PgbenchDatabase database = PgbenchDatabase.create();

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Tests that the commands printed by {@code quorate-agent import} can be run in a shell unchanged. */
 @ExtendWith(SharedCluster.class)
 @Tag("adoption")
+@Tag("slow")
 class ImportIT {
     private static final String PATRONI = """
             scope: batman

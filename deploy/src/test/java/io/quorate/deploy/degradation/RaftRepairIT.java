@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Damages the Raft files of real nodes, and checks that every row survives without a clone. */
 @Tag("damage")
+@Tag("slow")
 class RaftRepairIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final String REPAIRED = "rejoins under a new Raft identity";
@@ -47,7 +48,6 @@ class RaftRepairIT {
         }
     }
 
-    @Tag("slow")
     @Test
     void a_standby_survives_a_revert_a_damaged_identity_and_a_lost_raft_directory_in_turn() throws IOException {
         try (LocalCluster cluster = LocalCluster.upInLatestFormat(ClusterShape.TWO_AND_A_WITNESS)) {
@@ -88,7 +88,6 @@ class RaftRepairIT {
         }
     }
 
-    @Tag("slow")
     @Test
     void a_single_node_recovers_with_the_command_that_it_names() throws IOException {
         try (LocalCluster cluster = LocalCluster.upInLatestFormat(ClusterShape.ofData(1))) {
@@ -116,7 +115,6 @@ class RaftRepairIT {
         }
     }
 
-    @Tag("slow")
     @Test
     void the_only_copy_survives_a_quorum_recovery_if_the_witness_is_lost_too() throws IOException {
         try (LocalCluster cluster = LocalCluster.upInLatestFormat(ClusterShape.TWO_AND_A_WITNESS)) {

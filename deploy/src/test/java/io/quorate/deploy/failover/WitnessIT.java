@@ -25,6 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * does.
  */
 @Tag("failover")
+@Tag("slow")
 class WitnessIT {
     @RegisterExtension
     static final SharedCluster CLUSTER = SharedCluster.forThisClass(ClusterShape.TWO_AND_A_WITNESS);
@@ -47,7 +48,6 @@ class WitnessIT {
         losePrimary(true, whole);
     }
 
-    @Tag("slow")
     @Test
     void a_lost_primary_is_replaced_when_the_standby_coordinates(Incident whole) throws SQLException {
         losePrimary(false, whole);
@@ -74,7 +74,6 @@ class WitnessIT {
         }
     }
 
-    @Tag("slow")
     @Test
     void the_primary_continues_without_either_the_witness_or_the_standby(Incident incident) throws SQLException {
         LocalCluster cluster = incident.cluster();
@@ -118,7 +117,6 @@ class WitnessIT {
         assertNeverPrimary(WITNESS, incident);
     }
 
-    @Tag("slow")
     @Test
     void a_standby_that_is_left_alone_promotes_nothing_until_the_witness_is_back(Incident incident)
             throws SQLException {
@@ -142,7 +140,6 @@ class WitnessIT {
         }
     }
 
-    @Tag("slow")
     @Test
     void a_standby_that_missed_what_the_primary_acknowledged_alone_is_not_promoted(Incident incident)
             throws SQLException {

@@ -55,6 +55,7 @@ class KillIT {
         }
     }
 
+    @Tag("slow")
     @ParameterizedTest(allowZeroInvocations = true)
     @ArgumentsSource(Rounds.class)
     void killed_guards_are_replaced_and_the_primary_keeps_running(int round, Incident incident) throws SQLException {

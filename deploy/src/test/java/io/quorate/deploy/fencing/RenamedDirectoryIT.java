@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @ExtendWith(SharedCluster.class)
 @Tag("fencing")
+@Tag("slow")
 class RenamedDirectoryIT {
     private static final Duration COMMAND = Duration.ofMinutes(1);
 
@@ -47,7 +48,6 @@ class RenamedDirectoryIT {
         renameUnderRunningPrimary(Replacement.A_COPY, incident);
     }
 
-    @Tag("slow")
     @ParameterizedTest
     @EnumSource(names = "A_COPY", mode = EnumSource.Mode.EXCLUDE)
     void a_primary_whose_directory_is_renamed_is_killed_and_the_node_rejoins(Replacement replacement, Incident incident)
@@ -82,7 +82,6 @@ class RenamedDirectoryIT {
         }
     }
 
-    @Tag("slow")
     @Test
     void guards_kill_the_primary_at_the_deadline_when_the_agent_is_frozen(Incident incident)
             throws SQLException, IOException {

@@ -52,7 +52,7 @@ public final class LocalCluster implements ObservedCluster, AutoCloseable {
             Map.of(POSTGRESQL, System.getenv().getOrDefault(POSTGRESQL, ""));
 
     /**
-     * The version for test classes that run on every change against a newer PostgreSQL than Debian's. It falls back to
+     * The version for test classes that run against a newer PostgreSQL than Debian's. It falls back to
      * the run's own version if one was requested or if the newer version cannot be fetched.
      */
     public static final String LATER_VERSION = later("18");

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
  * That time is only printed; the test checks that adoption works.
  */
 @Tag("maintenance")
+@Tag("slow")
 class RestartIT {
     private static final Duration LEASE = Duration.ofSeconds(60);
     private static final Map<String, String> CLUSTER = Map.of(

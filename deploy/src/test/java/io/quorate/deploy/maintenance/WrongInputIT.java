@@ -69,6 +69,7 @@ class WrongInputIT {
         assertThat(run.exitCode()).as(run.output()).isZero();
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("membership")
+@Tag("slow")
 class BootstrapIT {
     /** The exit code of an agent that is not initialized or refuses to bootstrap. */
     private static final String NOT_BOOTSTRAPPED = "5";
@@ -94,7 +95,6 @@ class BootstrapIT {
         assertThat(isolatedAgent.data()).doesNotExist();
     }
 
-    @Tag("slow")
     @Test
     void two_wiped_nodes_wait_for_the_third_and_refuse_when_it_answers(Incident incident) throws IOException {
         LocalCluster cluster = incident.cluster();

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
  * third, and the two lost nodes then return.
  */
 @Tag("membership")
+@Tag("slow")
 class RecoverQuorumIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Duration COMMAND = Duration.ofMinutes(1);
@@ -74,7 +75,6 @@ class RecoverQuorumIT {
         }
     }
 
-    @Tag("slow")
     @Test
     void clusterctl_recovers_the_quorum_while_the_surviving_agent_runs() throws Exception {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {

@@ -83,6 +83,7 @@ class ClusterctlIT {
         }
     }
 
+    @Tag("slow")
     @Test
     void a_stopped_standby_is_critical_for_monitoring_until_it_is_back(Incident incident) {
         LocalCluster cluster = incident.cluster();

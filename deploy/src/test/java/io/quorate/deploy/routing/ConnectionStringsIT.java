@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the strings of {@code clusterctl uri --driver} with libpq and pgjdbc, while their first host is in trouble. */
 @Tag("routing")
 @Requires(namespaces = true)
+@Tag("slow")
 class ConnectionStringsIT {
     private static final Duration HANG = Duration.ofSeconds(60);
 
@@ -83,7 +84,6 @@ class ConnectionStringsIT {
 
     /** The node is the only candidate of the second election, which needs its promise. */
     @Test
-    @Tag("slow")
     void a_standby_without_a_tcp_port_reopens_it_to_serve_readers_and_to_be_promoted() throws IOException {
         try (NetworkedCluster cluster = NetworkedCluster.up()) {
             String first = cluster.awaitFirstAsPrimary();

@@ -26,9 +26,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("lengthy")
 class RotationTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final GetNodeAccessRequest GET = GetNodeAccessRequest.getDefaultInstance();

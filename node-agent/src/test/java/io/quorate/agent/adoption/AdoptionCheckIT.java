@@ -63,6 +63,7 @@ class AdoptionCheckIT {
         servers.close();
     }
 
+    @Tag("slow")
     @Test
     void the_check_names_what_is_lost_and_the_adoption_keeps_the_rest() throws IOException {
         createObjects();
@@ -135,6 +136,7 @@ class AdoptionCheckIT {
         assertThat(SmallHeap.run(ReadRows.class, url)).endsWith("1, 2 and 49998 more");
     }
 
+    @Tag("slow")
     @Test
     void a_slot_of_any_name_is_recognized_while_a_replaced_standby_streams_from_it() throws IOException {
         TestServer b = servers.node(1);

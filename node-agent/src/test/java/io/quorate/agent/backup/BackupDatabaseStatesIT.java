@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Test;
 
 /** Checks that no ordinary setting or state of a database breaks a backup, its verification or a dump. */
 @Tag("backup")
+@Tag("slow")
 class BackupDatabaseStatesIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 
@@ -107,7 +108,6 @@ class BackupDatabaseStatesIT {
     }
 
     @Test
-    @Tag("slow")
     void a_backup_is_verified_whatever_state_its_databases_are_in() throws Exception {
         String odd = "[#] \"host=x\" \\ \u00e4";
         node.execute("CREATE DATABASE \"" + odd.replace("\"", "\"\"")
@@ -143,7 +143,6 @@ class BackupDatabaseStatesIT {
     }
 
     @Test
-    @Tag("slow")
     void damage_is_found_in_a_materialized_view_of_a_database_that_refuses_connections() throws Exception {
         node.execute("CREATE DATABASE closed");
         node.executeIn("closed", "CREATE MATERIALIZED VIEW totals AS SELECT generate_series(1, 1000)");
@@ -161,7 +160,6 @@ class BackupDatabaseStatesIT {
     }
 
     @Test
-    @Tag("slow")
     @Requires(minPostgres = 14)
     void a_check_that_cannot_run_is_not_reported_as_damage_and_a_damaged_index_is() throws Exception {
         node.execute("CREATE EXTENSION amcheck; CREATE TABLE t AS SELECT generate_series(1, 1000) AS id");
@@ -180,7 +178,6 @@ class BackupDatabaseStatesIT {
     }
 
     @Test
-    @Tag("slow")
     void neither_a_missing_database_postgres_nor_many_tables_prevent_a_verification() throws Exception {
         String application = node.settings().applicationDatabase();
         node.executeIn(
@@ -194,7 +191,6 @@ class BackupDatabaseStatesIT {
     }
 
     @Test
-    @Tag("slow")
     void a_verification_does_not_connect_to_the_publisher_of_a_subscription() throws Exception {
         try (ServerSocket publisher = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             node.execute("CREATE SUBSCRIPTION s CONNECTION 'host=127.0.0.1 port=" + publisher.getLocalPort()
@@ -210,7 +206,6 @@ class BackupDatabaseStatesIT {
     }
 
     @Test
-    @Tag("slow")
     void a_backup_that_pgbackrest_could_not_restore_is_refused() throws Exception {
         node.execute("CREATE DATABASE \"line\nbreak\"");
 

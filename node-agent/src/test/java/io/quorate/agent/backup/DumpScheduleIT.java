@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("backup")
+@Tag("slow")
 class DumpScheduleIT {
     @Test
     void a_promoted_standby_writes_no_dump_into_an_empty_mount_point_and_reports_it_as_overdue() throws Exception {

@@ -91,6 +91,7 @@ class RepositoryInspectionIT {
         assertThat(server.list()).isEmpty();
     }
 
+    @Tag("slow")
     @Test
     void wal_that_postgresql_counts_as_archived_must_be_in_the_repository() throws Exception {
         server.start("repo1-bundle=y\n");
@@ -206,6 +207,7 @@ class RepositoryInspectionIT {
         return Map.of("backup.stanza", "test", "backup.config", config.toString(), "repository.timeout", timeout);
     }
 
+    @Tag("slow")
     @Test
     void only_the_repository_timeout_limits_a_slow_repository_and_it_fails_no_verification() throws Exception {
         server.start("");
@@ -218,6 +220,7 @@ class RepositoryInspectionIT {
         assertThat(server.backups().ownFailedVerification()).isEmpty();
     }
 
+    @Tag("slow")
     @Test
     void a_missing_stanza_or_backup_is_not_a_failed_verification() throws Exception {
         server.start("");
@@ -228,6 +231,7 @@ class RepositoryInspectionIT {
         assertThat(server.backups().ownFailedVerification()).isEmpty();
     }
 
+    @Tag("slow")
     @Test
     void an_earlier_directory_does_not_silently_override_the_repository_of_a_new_configuration_file() throws Exception {
         server.start("");

@@ -103,6 +103,7 @@ class ServerDumpsIT {
                 .containsExactly("2026-12-23T0202Z", "2026-12-23T0206Z.incomplete", "unrelated files");
     }
 
+    @Tag("slow")
     @Test
     void every_database_that_accepts_connections_is_dumped_and_the_others_are_named() throws Exception {
         node.execute("CREATE DATABASE tenant IS_TEMPLATE true CONNECTION LIMIT 0");

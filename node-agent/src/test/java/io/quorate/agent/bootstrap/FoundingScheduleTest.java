@@ -16,12 +16,14 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Runs the probes of bootstrapping agents in many random orders. One agent has a duplicate that is not at its node's
  * address.
  */
+@Tag("lengthy")
 class FoundingScheduleTest {
     private static final List<NodeId> NODES = List.of(new NodeId("n1"), new NodeId("n2"), new NodeId("n3"));
     private static final Duration MEMORY = Duration.ofSeconds(5);

@@ -79,6 +79,7 @@ class ReleaseDataIT {
         assertThat(new StandingFence(a.settings().data()).isMarked()).isFalse();
     }
 
+    @Tag("slow")
     @Test
     void a_server_that_its_owner_started_too_early_goes_on_and_is_writable_after_a_restart() throws IOException {
         startManually();
@@ -126,6 +127,7 @@ class ReleaseDataIT {
         }
     }
 
+    @Tag("slow")
     @Test
     void a_detach_can_be_undone_if_the_server_was_not_started_since() throws IOException {
         String incarnation = a.incarnation().orElseThrow();
@@ -145,6 +147,7 @@ class ReleaseDataIT {
      * Such writes are on the timeline of the cluster's primary. The node would appear to be ahead of the others, or
      * would follow the primary with extra rows.
      */
+    @Tag("slow")
     @Test
     void writes_made_outside_the_cluster_prevent_undoing_the_detach() throws IOException {
         a.done(detachOperation().detach(LIMIT));
@@ -166,6 +169,7 @@ class ReleaseDataIT {
     }
 
     /** Without the fence, a writable server may have been started in the meantime. */
+    @Tag("slow")
     @Test
     void detaching_data_that_had_lost_its_fence_cannot_be_undone() throws IOException {
         assertThat(a.incarnation()).isPresent();
@@ -184,6 +188,7 @@ class ReleaseDataIT {
      * {@code pg_ctl restart} reuses the options of the last start, which an agent made. The server would then be
      * mistaken for one that the agent manages.
      */
+    @Tag("slow")
     @Test
     void a_restart_of_detached_data_does_not_reuse_the_agents_start_options() throws IOException {
         long system = a.observe().systemIdentifier().orElseThrow();
@@ -203,6 +208,7 @@ class ReleaseDataIT {
      * The first Quorate version left the incarnation record in place, and so does an operator who removes the fence
      * manually.
      */
+    @Tag("slow")
     @Test
     void undo_is_rejected_after_the_fence_was_removed_manually() throws IOException {
         new StandingFence(a.settings().data()).removePermanently();

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how the guard reacts to the contents of the lease directory. */
 @Timeout(120)
+@Tag("lengthy")
 class GuardOrdersTest {
     /** This is far more than the guard needs, to allow for a busy machine. */
     private static final Duration LATEST = Duration.ofSeconds(20);

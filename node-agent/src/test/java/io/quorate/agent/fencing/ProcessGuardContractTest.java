@@ -4,11 +4,13 @@ import io.quorate.agent.os.StandInServer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the contract tests on {@link ProcessGuard}, with the real guard script and a fake server. */
 @Timeout(120)
+@Tag("lengthy")
 class ProcessGuardContractTest extends LeaseGuardContract {
     @TempDir
     private Path directory;

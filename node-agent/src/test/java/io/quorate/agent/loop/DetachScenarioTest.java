@@ -14,9 +14,11 @@ import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests detaching the cluster from Quorate, keeping the data of node-a. */
+@Tag("lengthy")
 class DetachScenarioTest {
     private static final Duration SOON = Duration.ofSeconds(10);
     /** A time in which another node could have taken over twice. */

@@ -10,9 +10,11 @@ import io.quorate.consensus.model.PauseState;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests how the agent handles a server that is running but hung. */
+@Tag("lengthy")
 class HangScenarioTest {
     private static final Duration SOON = Duration.ofSeconds(3);
     private static final Duration SILENCE = NodeFactsReader.MAX_SILENCE.plus(LoopCluster.STEP.multipliedBy(2));

@@ -7,9 +7,11 @@ import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests a node in maintenance, whose PostgreSQL server the operator manages. */
+@Tag("lengthy")
 class MaintenanceScenarioTest {
     private static final Duration SOON = Duration.ofSeconds(10);
 

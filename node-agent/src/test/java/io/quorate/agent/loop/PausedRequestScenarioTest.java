@@ -20,11 +20,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that a requested restart or rebuild finishes in a pause, and that the pause applies again afterwards. */
+@Tag("lengthy")
 class PausedRequestScenarioTest {
     private static final Duration SOON = Duration.ofSeconds(8);
 

@@ -6,9 +6,11 @@ import io.quorate.agent.decision.NodeFactsReader;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests servers that respond but reject their agent's connections. */
+@Tag("lengthy")
 class RefusalScenarioTest {
     private static final Duration SOON = Duration.ofSeconds(3);
     private static final Duration LONG = NodeFactsReader.MAX_SILENCE.multipliedBy(6);

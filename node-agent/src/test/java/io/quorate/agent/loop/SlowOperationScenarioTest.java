@@ -9,9 +9,11 @@ import io.quorate.consensus.model.Switchover;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests operations on a large server, which take longer than the limits on the time without progress. */
+@Tag("lengthy")
 class SlowOperationScenarioTest {
     private static final Duration SOON = Duration.ofSeconds(4);
 

@@ -71,6 +71,7 @@ class ServerUpkeepIT {
         }
     }
 
+    @Tag("slow")
     @Test
     void the_fingerprint_changes_with_a_parameter_or_a_role() throws Exception {
         assertThat(reconcile()).isEmpty();
@@ -97,6 +98,7 @@ class ServerUpkeepIT {
                 .startsWith(a.dataFile("postgresql.conf") + " was edited");
     }
 
+    @Tag("slow")
     @Test
     void reconciling_a_server_writes_nothing_to_its_log() throws Exception {
         assertThat(a.log()).doesNotContain("skipping missing configuration file");
@@ -141,6 +143,7 @@ class ServerUpkeepIT {
         assertThat(a.log()).doesNotContain("SCRAM-SHA-256$");
     }
 
+    @Tag("slow")
     @Test
     void changes_to_the_application_role_and_database_are_not_reverted() throws Exception {
         a.execute("ALTER ROLE app PASSWORD 'his own'");
@@ -156,6 +159,7 @@ class ServerUpkeepIT {
         assertThat(reconcile()).isEmpty();
     }
 
+    @Tag("slow")
     @Test
     void a_change_that_cannot_be_reverted_is_reported_until_it_is_fixed() throws Exception {
         try (ServerSession person = a.openSession()) {
@@ -181,6 +185,7 @@ class ServerUpkeepIT {
         assertThat(a.server().problems()).isEmpty();
     }
 
+    @Tag("slow")
     @Test
     void a_standby_writes_nothing_and_replicates_the_repairs_of_its_primary() throws Exception {
         TestServer b = servers.node(1);
@@ -197,6 +202,7 @@ class ServerUpkeepIT {
         servers.startStandby(b, a);
     }
 
+    @Tag("slow")
     @Test
     void a_changed_password_file_takes_effect_automatically() throws Exception {
         TestServer b = servers.node(1);
@@ -254,6 +260,7 @@ class ServerUpkeepIT {
         assertThat(a.query("SHOW work_mem")).containsExactly("7MB");
     }
 
+    @Tag("slow")
     @Test
     void the_replication_timeouts_of_an_earlier_version_end_when_all_agents_have_been_upgraded() throws Exception {
         Files.writeString(
@@ -276,6 +283,7 @@ class ServerUpkeepIT {
         assertThat(a.server().problems()).isEmpty();
     }
 
+    @Tag("slow")
     @Test
     void the_users_replication_timeouts_apply_to_the_primary_only_also_after_a_promotion() throws Exception {
         TestServer b = servers.node(1);
@@ -368,6 +376,7 @@ class ServerUpkeepIT {
         assertThat(a.server().problems()).isEmpty();
     }
 
+    @Tag("slow")
     @Test
     void a_pending_restart_is_reported_even_without_cluster_wide_parameters() throws Exception {
         setBySystem(a, "max_connections", "150");
@@ -387,6 +396,7 @@ class ServerUpkeepIT {
     }
 
     /** PostgreSQL treats a removed line as a change even if the line set the default value. */
+    @Tag("slow")
     @Test
     void a_restart_that_would_change_nothing_is_not_reported() throws Exception {
         assertThat(Files.readString(a.settings().userConfig())).contains("\nmax_connections = 100", INITIAL_BUFFERS);
@@ -402,6 +412,7 @@ class ServerUpkeepIT {
         assertThat(a.server().problems()).isEmpty();
     }
 
+    @Tag("slow")
     @Test
     void an_error_in_the_user_files_is_reported_before_it_prevents_a_start() throws Exception {
         Path config = a.settings().userConfig();
@@ -431,6 +442,7 @@ class ServerUpkeepIT {
         }
     }
 
+    @Tag("slow")
     @Test
     void the_generated_configuration_file_is_rewritten_after_a_manual_change() throws Exception {
         Path file = a.settings().state().resolve("postgresql.conf");
@@ -445,6 +457,7 @@ class ServerUpkeepIT {
         assertThat(file).hasContent(before);
     }
 
+    @Tag("slow")
     @Test
     void a_server_started_manually_with_other_parameters_is_reported() throws Exception {
         a.done(a.server().stopFast(LIMIT));
@@ -480,6 +493,7 @@ class ServerUpkeepIT {
         assertThat(a.queryAsApplication("SHOW synchronous_commit")).containsExactly("local");
     }
 
+    @Tag("slow")
     @Test
     void a_subscription_that_does_not_wait_for_standbys_is_reported_with_the_statement_that_fixes_it()
             throws Exception {
@@ -514,6 +528,7 @@ class ServerUpkeepIT {
         assertThat(reconcile()).isEmpty();
     }
 
+    @Tag("slow")
     @Test
     void a_missing_output_plugin_of_a_permanent_or_a_local_slot_is_reported() throws Exception {
         Path plugin = Files.copy(
@@ -555,6 +570,7 @@ class ServerUpkeepIT {
                 .anyMatch(text -> text.startsWith("output plugin own of slot local is not installed"));
     }
 
+    @Tag("slow")
     @Test
     void a_read_only_default_for_sessions_is_reported_with_its_source() throws Exception {
         a.execute("ALTER DATABASE postgres SET default_transaction_read_only = off");
@@ -570,6 +586,7 @@ class ServerUpkeepIT {
                 .endsWith("ALTER ROLE ALL RESET default_transaction_read_only");
     }
 
+    @Tag("slow")
     @Test
     void a_missing_library_is_reported_on_its_node_before_the_server_is_stopped() throws Exception {
         TestServer b = servers.node(1);

@@ -186,6 +186,7 @@ class NodeSettingsIT {
         assertThat(a.queryAsApplication("SELECT 1::text")).containsExactly("1");
     }
 
+    @Tag("slow")
     @Test
     @Requires(minPostgres = WITH_VIEW_OF_MAPS)
     void lines_of_pg_ident_conf_are_there_beside_the_agents_own_also_after_a_start() throws Exception {
@@ -268,6 +269,7 @@ class NodeSettingsIT {
         assertThat(a.server().statistics(LIMIT).configuration().refusal()).isEmpty();
     }
 
+    @Tag("slow")
     @Test
     void a_library_that_is_not_installed_costs_no_other_setting_and_is_loaded_once_it_is() throws Exception {
         Path late = servers.root().resolve("late.so");
@@ -341,6 +343,7 @@ class NodeSettingsIT {
         assertThat(a.server().problems()).singleElement().asString().contains("could not open a session: ");
     }
 
+    @Tag("slow")
     @Test
     void a_standby_is_restarted_with_the_higher_limits_of_its_primary() throws Exception {
         TestServer b = servers.node(1);
@@ -368,6 +371,7 @@ class NodeSettingsIT {
         assertThat(b.observe().isReplayPaused()).isFalse();
     }
 
+    @Tag("slow")
     @Test
     void lower_limits_apply_to_the_primary_first_and_then_to_the_standbys() throws Exception {
         TestServer b = servers.node(1);
@@ -411,6 +415,7 @@ class NodeSettingsIT {
         }
     }
 
+    @Tag("slow")
     @Test
     void a_primary_keeps_its_old_limits_if_the_new_ones_are_too_low_to_start() throws Exception {
         apply(version(1, Map.of("max_connections", "3")));
@@ -425,6 +430,7 @@ class NodeSettingsIT {
     /**
      * PostgreSQL 18, and 16 and 17 since May 2025, refuse to start a standby that has logical slots but no hot standby.
      */
+    @Tag("slow")
     @Test
     void a_restart_in_place_lowers_the_limits_and_keeps_the_logical_slots() throws Exception {
         Files.writeString(a.settings().userConfig(), "wal_level = logical\n");
@@ -455,6 +461,7 @@ class NodeSettingsIT {
                 .contains("table public.written: INSERT: id[integer]:7");
     }
 
+    @Tag("slow")
     @Test
     void a_new_slot_is_refused_if_its_output_plugin_is_not_installed_or_not_allowed() throws Exception {
         Files.writeString(a.settings().userConfig(), "wal_level = logical\n");
@@ -515,6 +522,7 @@ class NodeSettingsIT {
         assertThat(show("max_connections")).isEqualTo("40");
     }
 
+    @Tag("slow")
     @Test
     void a_server_that_was_down_starts_with_earlier_settings_where_no_session_begins_with_the_new_ones()
             throws Exception {
@@ -532,6 +540,7 @@ class NodeSettingsIT {
                 .contains("could not open a session with the new settings");
     }
 
+    @Tag("slow")
     @Test
     void a_server_that_was_down_when_they_changed_starts_with_the_new_ones() {
         a.done(a.server().stopFast(LIMIT));

@@ -3,6 +3,7 @@ package io.quorate.agent.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -10,6 +11,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Simulates the declaration that a paused primary is down, with all invariants and a writing client. */
 @ExtendWith(SuppressAgentLogs.class)
+@Tag("lengthy")
 class DeclaredDownTest {
     private static final int SEEDS = 3;
 

@@ -21,7 +21,7 @@ class SimulationTest {
      * Runs fixed seeds as a regression test. The first of them once violated invariants because of bugs in the agent or
      * in the simulation.
      */
-    @Tag("lengthy")
+    @Tag("slow")
     @Test
     void no_invariant_is_violated_with_fixed_seeds() {
         SimulationRuns runs = new SimulationRuns();

@@ -29,6 +29,7 @@ import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests how many unauthenticated connections the agent API port keeps open, and for how long. Uses real sockets and
  * certificates.
  */
+@Tag("lengthy")
 class ApiConnectionLimitTest {
     private static final long DEADLINE_SECONDS = 30;
 

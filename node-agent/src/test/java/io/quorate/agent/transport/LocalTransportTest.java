@@ -34,10 +34,12 @@ import java.util.Optional;
 import java.util.Set;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests which transport an agent uses at startup, depending on its earlier use of plaintext and TLS. */
+@Tag("lengthy")
 class LocalTransportTest {
     @TempDir
     private Path root;

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -41,6 +42,7 @@ class SimulatedListsTest {
         });
     }
 
+    @Tag("slow")
     @Test
     @Timeout(120)
     void large_valid_and_invalid_histories_are_checked_in_time() {

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ArchiveContinuityTest {
@@ -105,6 +106,7 @@ class ArchiveContinuityTest {
         assertThat(check(19, false, backups).gaps()).hasSize(2);
     }
 
+    @Tag("slow")
     @Test
     void half_a_million_segments_are_checked() {
         LongStream.range(9, 500_000)

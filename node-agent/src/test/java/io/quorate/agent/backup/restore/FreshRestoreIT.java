@@ -349,6 +349,7 @@ class FreshRestoreIT {
         assertThat(copy).doesNotExist();
     }
 
+    @Tag("slow")
     @Test
     void a_script_does_not_take_over_a_stanza_that_receives_wal_during_the_restore() throws Exception {
         Files.writeString(
@@ -462,6 +463,7 @@ class FreshRestoreIT {
                 .doesNotContain("recovery_target");
     }
 
+    @Tag("slow")
     @Test
     void a_second_restore_to_a_later_time_returns_the_later_state() throws Exception {
         backUp("full");

@@ -55,6 +55,7 @@ class CronScheduleTest {
     }
 
     /** The oracle works like the cron daemon: it wakes each minute, catches up on skipped local times and ignores repeated ones. */
+    @Tag("slow")
     @ParameterizedTest
     @CsvSource({
         "Europe/London, 2027",

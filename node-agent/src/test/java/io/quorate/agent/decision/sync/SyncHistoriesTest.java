@@ -58,7 +58,7 @@ class SyncHistoriesTest {
         assertThat(epochs).isGreaterThan((long) SEEDS);
     }
 
-    @Tag("lengthy")
+    @Tag("slow")
     @Test
     void recording_before_applying_is_detected() {
         assertDetected(SyncHistoryRules.CORRECT
@@ -66,7 +66,7 @@ class SyncHistoriesTest {
                 .withFrequentEvent(SyncHistoriesTest::primariesDieWhileTheyChange));
     }
 
-    @Tag("lengthy")
+    @Tag("slow")
     @Test
     void recording_without_confirmation_is_detected() {
         assertDetected(SyncHistoryRules.CORRECT
@@ -75,7 +75,7 @@ class SyncHistoriesTest {
                 .withFrequentEvent(SyncHistoriesTest::primariesDieYoung));
     }
 
-    @Tag("lengthy")
+    @Tag("slow")
     @Test
     void establishing_without_confirmation_is_detected() {
         assertDetected(SyncHistoryRules.CORRECT
@@ -84,7 +84,7 @@ class SyncHistoriesTest {
                 .withFrequentEvent(SyncHistoriesTest::primariesDieYoung));
     }
 
-    @Tag("lengthy")
+    @Tag("slow")
     @Test
     void recording_before_the_change_is_verified_is_detected() {
         assertDetected(SyncHistoryRules.CORRECT
@@ -92,13 +92,13 @@ class SyncHistoriesTest {
                 .withFrequentEvent(SyncHistoriesTest::primariesDieWhileTheyChange));
     }
 
-    @Tag("lengthy")
+    @Tag("slow")
     @Test
     void dropping_all_standbys_before_it_is_recorded_is_detected() {
         assertDetected(SyncHistoryRules.CORRECT.withPlan(FaultyPlans::stopsWaitingFirst));
     }
 
-    @Tag("lengthy")
+    @Tag("slow")
     @Test
     void checking_only_the_target_is_detected() {
         assertDetected(SyncHistoryRules.CORRECT
@@ -106,25 +106,25 @@ class SyncHistoriesTest {
                 .withFrequentEvent(SyncHistoriesTest::primariesDieWhileTheyChange));
     }
 
-    @Tag("lengthy")
+    @Tag("slow")
     @Test
     void a_grant_by_replay_position_is_detected() {
         assertDetected(SyncHistoryRules.CORRECT.withPromise(SyncHistoriesTest::replayed));
     }
 
-    @Tag("lengthy")
+    @Tag("slow")
     @Test
     void promises_without_incarnations_are_detected() {
         assertDetected(SyncHistoryRules.CORRECT.withReplacedDirectories().withPromise(SyncHistoriesTest::asRecorded));
     }
 
-    @Tag("lengthy")
+    @Tag("slow")
     @Test
     void promises_of_an_earlier_election_are_detected() {
         assertDetected(SyncHistoryRules.CORRECT.withStalePromises());
     }
 
-    @Tag("lengthy")
+    @Tag("slow")
     @Test
     void a_record_that_is_applied_late_is_detected() {
         assertDetected(

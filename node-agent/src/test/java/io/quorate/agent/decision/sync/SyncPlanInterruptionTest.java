@@ -44,7 +44,7 @@ class SyncPlanInterruptionTest {
         assertThat(exploration.visited).hasSizeGreaterThan(1000);
     }
 
-    @Tag("lengthy")
+    @Tag("slow")
     @Test
     void three_standbys_lose_their_directories_and_ask_to_leave() {
         Exploration exploration = new Exploration(SyncPlan::next, wishes(3, true, 2));

@@ -62,6 +62,7 @@ class ServerStopIT {
         }
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @CsvSource({"exit 127, true", "exec sleep 60, false"})
     void a_planned_stop_is_refused_if_postgres_fails_or_hangs(String script, boolean isReported) throws IOException {

@@ -71,6 +71,7 @@ class UpstreamQuestionIT {
         awaitStream();
     }
 
+    @Tag("slow")
     @Test
     void exhausted_wal_senders_are_reported_and_the_standby_streams_when_one_is_free() throws SQLException {
         b.done(b.server().stopFast(LIMIT));
@@ -86,6 +87,7 @@ class UpstreamQuestionIT {
         awaitStream();
     }
 
+    @Tag("slow")
     @Test
     void a_name_that_does_not_resolve_is_named() {
         Upstream nowhere = new Upstream(a.settings().node(), "no-such-host.invalid", 1, a.epoch());
@@ -93,6 +95,7 @@ class UpstreamQuestionIT {
         assertThat(ask(nowhere).reason()).contains("no-such-host.invalid", "could not be resolved");
     }
 
+    @Tag("slow")
     @Test
     void a_slot_that_is_missing_is_named_and_the_data_fits() {
         b.done(b.server().stopFast(LIMIT));
@@ -117,6 +120,7 @@ class UpstreamQuestionIT {
         assertThat(answer.position()).isEqualTo(b.observe().position().orElseThrow());
     }
 
+    @Tag("slow")
     @Test
     void a_wal_receiver_that_requests_removed_wal_is_not_reported_as_streaming() throws SQLException {
         stopStandbyAndRemoveItsWal();
@@ -144,6 +148,7 @@ class UpstreamQuestionIT {
         }
     }
 
+    @Tag("slow")
     @Test
     void a_standby_at_the_very_end_of_a_segment_lacks_nothing() {
         a.execute("INSERT INTO kept VALUES (1)");

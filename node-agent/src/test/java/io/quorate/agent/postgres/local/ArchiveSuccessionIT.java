@@ -103,6 +103,7 @@ class ArchiveSuccessionIT {
         assertThat(restoredRows()).containsExactly("3000");
     }
 
+    @Tag("slow")
     @Test
     void no_file_is_offered_twice_after_a_switchover_or_a_restart_in_place() throws Exception {
         serveAndBackUp(OPAQUE);
@@ -139,6 +140,7 @@ class ArchiveSuccessionIT {
         assertThat(restoredRowsOf(b)).containsExactly("1012");
     }
 
+    @Tag("slow")
     @Test
     void after_a_failover_the_archiver_is_offered_only_what_the_archive_lacks() throws Exception {
         WalPosition archivedUpTo = serveAndBackUp(REFUSING);
@@ -159,6 +161,7 @@ class ArchiveSuccessionIT {
         assertThat(restoredRowsOf(b)).containsExactly("2004");
     }
 
+    @Tag("slow")
     @Test
     void inherited_segments_are_archived_if_the_first_mark_arrives_after_the_promotion() throws Exception {
         WalPosition archivedUpTo = serveAndBackUp(REFUSING);
@@ -196,6 +199,7 @@ class ArchiveSuccessionIT {
     }
 
     /** The new primary lacks a segment after its mark, as after a clone. */
+    @Tag("slow")
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void a_gap_is_reported_only_if_the_archive_lacks_the_segment(boolean isInArchive) throws Exception {
@@ -303,6 +307,7 @@ class ArchiveSuccessionIT {
     }
 
     /** The first file is archived and the next ones fail, as quickly as a command that refuses an existing file. */
+    @Tag("slow")
     @Test
     void brief_archive_outage_is_not_mistaken_for_a_complete_archive() throws Exception {
         Path reachable = Files.createFile(servers.root().resolve("reachable"));
@@ -358,6 +363,7 @@ class ArchiveSuccessionIT {
      * WAL-G never replaces a history file with different content, and the PostgreSQL manual advises the same for every
      * file.
      */
+    @Tag("slow")
     @Test
     void the_archiver_is_not_held_up_by_the_history_of_a_primary_that_was_lost_at_once() throws Exception {
         WalPosition archivedUpTo =
@@ -422,6 +428,7 @@ class ArchiveSuccessionIT {
         }
     }
 
+    @Tag("slow")
     @Test
     void next_primary_keeps_inherited_wal_while_the_archive_is_unavailable() throws Exception {
         Path reachable = serveWithoutKeptWal();
@@ -450,6 +457,7 @@ class ArchiveSuccessionIT {
     }
 
     /** A node that was lost right after its promotion had branched off the same timeline in the same segment. */
+    @Tag("slow")
     @Test
     void the_archiver_is_not_held_up_by_a_partial_file_that_the_archive_has_from_another_promotion() throws Exception {
         WalPosition archivedUpTo = serveAndBackUp("case %%f in 00000002*.partial) false;; *) cp %%p %1$s/%%f;; esac");
@@ -465,6 +473,7 @@ class ArchiveSuccessionIT {
      * Simulates two outages, or a repository with space for small files only. The script exits with pgBackRest's code
      * for that case.
      */
+    @Tag("slow")
     @Test
     void file_that_pgbackrest_repeatedly_fails_on_does_not_count_as_archived() throws Exception {
         Path failing = servers.root().resolve("failing");

@@ -48,6 +48,7 @@ class DelayedStandbyIT {
         servers.close();
     }
 
+    @Tag("slow")
     @Test
     void delayed_standby_streams_and_promises_wal_that_it_has_not_replayed() {
         ServerObservation seen = b.observe();
@@ -64,6 +65,7 @@ class DelayedStandbyIT {
         assertThat(b.observe().position()).contains(promised);
     }
 
+    @Tag("slow")
     @Test
     void delayed_standby_serves_readers_immediately_after_a_restart() throws SQLException, IOException {
         b.done(b.server().stopFast(LIMIT));

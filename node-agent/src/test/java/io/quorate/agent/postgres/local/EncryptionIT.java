@@ -112,6 +112,7 @@ class EncryptionIT {
         assertThat(b.query("SHOW primary_conninfo").get(0)).contains("sslmode=require channel_binding=require");
     }
 
+    @Tag("slow")
     @Test
     void standby_streams_without_tls_from_an_upstream_that_has_it_disabled() throws Exception {
         TestServer b = servers.node(1);
@@ -149,6 +150,7 @@ class EncryptionIT {
         assertThat(a.server().problems()).isEmpty();
     }
 
+    @Tag("slow")
     @Test
     void server_starts_with_only_the_invalid_tls_settings_overridden() throws Exception {
         createCertificate("mine.pem", "rsa:2048");
@@ -203,6 +205,7 @@ class EncryptionIT {
                 .isEmpty();
     }
 
+    @Tag("slow")
     @Test
     void fallback_certificate_replaces_a_missing_node_certificate() throws Exception {
         Path file = a.settings().certificate().orElseThrow();
@@ -223,6 +226,7 @@ class EncryptionIT {
                         + a.server().problems());
     }
 
+    @Tag("slow")
     @Test
     void invalid_tls_setting_from_alter_system_does_not_prevent_a_start() throws Exception {
         a.execute("ALTER SYSTEM SET ssl_cert_file = '/nowhere/mine.pem'");
@@ -233,6 +237,7 @@ class EncryptionIT {
         assertThat(a.server().problems()).anyMatch(problem -> problem.contains("reset ssl_cert_file"));
     }
 
+    @Tag("slow")
     @Test
     void reports_a_certificate_that_breaks_at_runtime_and_replaces_one_that_blocks_logins() throws Exception {
         Path mine = createCertificate("mine.pem", "rsa:2048");
@@ -259,6 +264,7 @@ class EncryptionIT {
         assertThat(show("ssl_cert_file")).isEqualTo(own());
     }
 
+    @Tag("slow")
     @Test
     void rejects_cluster_wide_tls_settings_with_which_postgresql_would_not_start() throws Exception {
         createCertificate("mine.pem", "ed25519");

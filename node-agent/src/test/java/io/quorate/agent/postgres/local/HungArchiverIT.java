@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
  * checkpoint.
  */
 @Tag("backup")
+@Tag("slow")
 class HungArchiverIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
 

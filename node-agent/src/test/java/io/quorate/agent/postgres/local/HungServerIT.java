@@ -72,6 +72,7 @@ class HungServerIT {
         requireKill();
     }
 
+    @Tag("slow")
     @Test
     void a_server_that_is_stopped_as_a_whole_counts_as_silent() {
         // A stopped postmaster reaps no child, so a session that is just exiting can still be signalled.
@@ -89,6 +90,7 @@ class HungServerIT {
         requireKill();
     }
 
+    @Tag("slow")
     @Test
     void a_server_that_never_finishes_starting_stays_in_the_starting_state() throws Exception {
         assertThat(a.server().kill(LIMIT)).isTrue();
@@ -107,6 +109,7 @@ class HungServerIT {
         requireKill();
     }
 
+    @Tag("slow")
     @Test
     void a_backend_that_was_stopped_in_the_midst_of_a_flush_makes_all_writes_hang_until_it_goes_on() throws Exception {
         try (StoppedFlush flush = StoppedFlush.of(a)) {
@@ -129,6 +132,7 @@ class HungServerIT {
         }
     }
 
+    @Tag("slow")
     @Test
     void a_primary_with_stopped_background_processes_stays_healthy_and_the_probe_flushes_its_wal() throws Exception {
         try (ServerSession client = a.openSession()) {
@@ -151,6 +155,7 @@ class HungServerIT {
         }
     }
 
+    @Tag("slow")
     @Test
     void an_idle_primary_is_not_probed() {
         a.execute("ALTER SYSTEM SET autovacuum = off");

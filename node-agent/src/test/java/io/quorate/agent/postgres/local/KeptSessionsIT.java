@@ -71,6 +71,7 @@ class KeptSessionsIT {
         assertThat(b.queryAsApplication("SELECT pg_is_in_recovery()")).containsExactly("f");
     }
 
+    @Tag("slow")
     @Test
     void sessions_of_a_server_that_was_restarted_since_are_replaced_unnoticed() {
         WalPosition end = a.done(a.server().stopFast(LIMIT));
@@ -80,6 +81,7 @@ class KeptSessionsIT {
         assertThat(b.done(b.server().stopReceiver(new Epoch(2), LIMIT)).lsn()).isGreaterThan(end.lsn());
     }
 
+    @Tag("slow")
     @Test
     void the_periodic_check_for_paused_replay_needs_no_new_session() throws Exception {
         long before = logins();
@@ -89,6 +91,7 @@ class KeptSessionsIT {
         assertThat(logins()).isPositive().isEqualTo(before);
     }
 
+    @Tag("slow")
     @Test
     void the_limits_apply_to_each_result_and_never_shorten_it() throws SQLException {
         String text = "SELECT repeat('x', ?::int)";
@@ -123,6 +126,7 @@ class KeptSessionsIT {
         }
     }
 
+    @Tag("slow")
     @Test
     void a_standby_skips_zero_filling_only_while_clients_wait_for_it() throws Exception {
         Needs.require(servers.root().toFile().getUsableSpace() > 3L << 30, "3 GB of free space");
@@ -147,6 +151,7 @@ class KeptSessionsIT {
         return b.query("SHOW wal_init_zero");
     }
 
+    @Tag("slow")
     @Test
     void the_last_wal_message_is_unknown_without_a_session_unless_no_receiver_runs() throws IOException {
         ServerContext context = b.server().context();

@@ -75,6 +75,7 @@ class LateArchivingIT {
         assertThat(runUpkeep()).isEmpty();
     }
 
+    @Tag("slow")
     @Test
     void a_file_that_the_archive_has_already_is_no_problem_and_holds_up_no_other() throws Exception {
         TestServers.makeDirectory(archive);
@@ -87,6 +88,7 @@ class LateArchivingIT {
         assertThat(a.server().problems()).noneMatch(problem -> problem.contains("archive"));
     }
 
+    @Tag("slow")
     @Test
     void a_failure_to_archive_is_reported() throws Exception {
         // A mark beyond the files does not prove that the archive has them, because it can also skip a gap.

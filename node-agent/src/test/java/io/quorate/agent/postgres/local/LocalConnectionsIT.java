@@ -129,6 +129,7 @@ class LocalConnectionsIT {
                 .doesNotContainPattern("(?m)^local.*trust");
     }
 
+    @Tag("slow")
     @Test
     void an_unavailable_socket_is_reported_and_does_not_prevent_the_start() throws Exception {
         Path missing = servers.root().resolve("missing");

@@ -92,6 +92,7 @@ class LostPromotionIT {
         assertFollows();
     }
 
+    @Tag("slow")
     @Test
     @Requires(maxPostgres = 18)
     void the_target_of_a_switchover_that_has_only_ended_recovery_is_rewound() throws IOException {

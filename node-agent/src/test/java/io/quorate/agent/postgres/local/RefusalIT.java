@@ -51,6 +51,7 @@ class RefusalIT {
         servers.close();
     }
 
+    @Tag("slow")
     @Test
     void the_agents_role_is_repaired_and_cannot_log_in_over_tcp() throws IOException {
         Files.writeString(a.settings().userHba(), "host all all all trust\n");
@@ -69,6 +70,7 @@ class RefusalIT {
                 .hasMessageContaining("pg_hba.conf rejects connection");
     }
 
+    @Tag("slow")
     @Test
     void a_group_role_with_the_agents_role_name_is_not_made_a_superuser() {
         servers.makePrimary(a);
@@ -80,6 +82,7 @@ class RefusalIT {
                 .containsExactly("f");
     }
 
+    @Tag("slow")
     @Test
     void a_nologin_role_and_a_closed_database_are_reported_and_the_agent_continues() throws SQLException {
         servers.makePrimary(a);
@@ -101,6 +104,7 @@ class RefusalIT {
         a.executeIn("appdb", "CREATE DATABASE made_meanwhile");
     }
 
+    @Tag("slow")
     @Test
     void a_renamed_superuser_and_database_are_reported_and_the_agent_continues() throws Exception {
         servers.makePrimary(a);
@@ -167,6 +171,7 @@ class RefusalIT {
         }
     }
 
+    @Tag("slow")
     @Test
     void without_any_free_connection_slot_the_agent_uses_its_open_sessions_and_detects_a_hang() throws Exception {
         Files.writeString(a.settings().userConfig(), "max_wal_senders = 4\n");
@@ -196,6 +201,7 @@ class RefusalIT {
         }
     }
 
+    @Tag("slow")
     @Test
     void a_full_server_counts_as_alive_when_it_resumes_after_a_hang() throws Exception {
         Files.writeString(a.settings().userConfig(), "max_wal_senders = 4\n");
@@ -238,6 +244,7 @@ class RefusalIT {
         assertThat(new ProcessBuilder(command).start().waitFor()).isZero();
     }
 
+    @Tag("slow")
     @Test
     void a_standby_without_a_free_connection_is_promoted() throws SQLException, IOException {
         servers.makePrimary(a);
@@ -254,6 +261,7 @@ class RefusalIT {
         }
     }
 
+    @Tag("slow")
     @Test
     void a_standby_with_a_nologin_superuser_is_promoted_and_the_login_is_restored() throws Exception {
         servers.makePrimary(a);
@@ -274,6 +282,7 @@ class RefusalIT {
         assertThat(b.server().problems()).isEmpty();
     }
 
+    @Tag("slow")
     @Test
     @Requires(minPostgres = 17)
     void a_login_trigger_that_rejects_all_logins_blocks_neither_the_agent_nor_other_nodes() throws Exception {
@@ -291,6 +300,7 @@ class RefusalIT {
         b.done(b.server().rewindTo(a.asUpstream(), LIMIT));
     }
 
+    @Tag("slow")
     @Test
     void a_missing_session_preload_library_does_not_block_the_agent_and_is_reported() throws Exception {
         servers.makePrimary(a);
@@ -313,6 +323,7 @@ class RefusalIT {
                 .anySatisfy(text -> assertThat(text).contains("library missing is not installed on this node"));
     }
 
+    @Tag("slow")
     @Test
     void a_standby_that_rejects_all_agent_roles_follows_and_is_repaired_through_replication() throws SQLException {
         servers.makePrimary(a);
@@ -386,6 +397,7 @@ class RefusalIT {
         assertThat(server.server().problems()).anyMatch(text -> text.contains("locked a system catalog"));
     }
 
+    @Tag("slow")
     @Test
     void a_primary_that_rejects_all_agent_roles_keeps_serving_and_is_recognized_as_primary() throws Exception {
         servers.makePrimary(a);

@@ -118,6 +118,7 @@ class StandbyIT {
         assertThat(a.query("SELECT slot_name FROM pg_replication_slots")).isEmpty();
     }
 
+    @Tag("slow")
     @Test
     void a_standby_whose_last_wal_is_gone_does_not_wait_for_it_for_ever() throws IOException {
         servers.makePrimary(a);
@@ -178,6 +179,7 @@ class StandbyIT {
         return end;
     }
 
+    @Tag("slow")
     @Test
     void a_manually_restarted_standby_streams_despite_libpq_environment_variables() {
         servers.makePrimary(a);

@@ -51,6 +51,7 @@ class TimelineIT {
         servers.close();
     }
 
+    @Tag("slow")
     @Test
     void without_a_reservation_two_promotions_take_the_same_number_and_a_rewind_sees_no_difference()
             throws IOException {
@@ -98,6 +99,7 @@ class TimelineIT {
         servers.promote(b, 3);
     }
 
+    @Tag("slow")
     @Test
     void a_promotion_that_cannot_write_wal_reports_the_reason_and_can_be_retried() throws IOException {
         Path wal = b.dataFile("pg_wal");

@@ -103,6 +103,7 @@ class TimelineSwitchIT {
         assertThat(c.query("SELECT count(*)::text FROM kept")).containsExactly("20000");
     }
 
+    @Tag("slow")
     @Test
     void a_segment_received_up_to_the_start_of_the_timeline_is_kept() throws IOException {
         c.done(c.server().stopFast(LIMIT));
@@ -116,6 +117,7 @@ class TimelineSwitchIT {
         assertThat(there.timeline()).isEqualTo(new Timeline(3));
     }
 
+    @Tag("slow")
     @Test
     void a_rewind_with_nothing_to_undo_leaves_the_standby_on_the_primarys_timeline() throws IOException {
         c.done(c.server().stopFast(LIMIT));
@@ -131,6 +133,7 @@ class TimelineSwitchIT {
                 () -> c.query("SELECT count(*)::text FROM kept").contains("20001"), () -> "c has what b wrote since");
     }
 
+    @Tag("slow")
     @Test
     void the_standby_also_starts_after_it_was_killed() throws IOException {
         Path begun = beginTimeline3();
@@ -151,6 +154,7 @@ class TimelineSwitchIT {
         assertThat(c.query("SELECT count(*)::text FROM kept")).containsExactly("20000");
     }
 
+    @Tag("slow")
     @Test
     void a_rewind_with_nothing_to_undo_fails_quickly_if_the_upstream_lacks_the_required_wal() throws IOException {
         b.execute("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots");

@@ -65,6 +65,7 @@ class UnendingSessionIT {
         assertThat(b.log()).doesNotContain("PANIC");
     }
 
+    @Tag("slow")
     @Test
     void a_promise_does_not_wait_for_replay_that_a_stuck_session_blocks() {
         a.execute("CREATE TABLE held AS SELECT 1 AS id");
@@ -84,6 +85,7 @@ class UnendingSessionIT {
         b.failed(b.server().follow(a.asUpstream(), LIMIT));
     }
 
+    @Tag("slow")
     @Test
     void a_standby_with_a_stuck_session_is_killed_when_it_has_to_stop() {
         pipe.readIn(b);
@@ -94,6 +96,7 @@ class UnendingSessionIT {
         servers.startStandby(b, a);
     }
 
+    @Tag("slow")
     @Test
     void a_stuck_session_on_a_primary_is_distinguished_from_busy_and_waiting_sessions()
             throws SQLException, IOException {
@@ -114,6 +117,7 @@ class UnendingSessionIT {
         }
     }
 
+    @Tag("slow")
     @Test
     void a_background_process_that_sleeps_without_a_wait_event_is_not_a_stuck_session() {
         a.execute("CREATE TABLE written AS SELECT repeat('x', 500) AS text FROM generate_series(1, 20000)");
@@ -140,6 +144,7 @@ class UnendingSessionIT {
         return hasNoWaitEvent;
     }
 
+    @Tag("slow")
     @Test
     void a_shutdown_blocked_by_a_stuck_session_fails_within_seconds() {
         pipe.readIn(a);

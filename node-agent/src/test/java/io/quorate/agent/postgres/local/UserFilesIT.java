@@ -58,6 +58,7 @@ class UserFilesIT {
                 .contains(a.settings().userConfig() + ":" + line + " maintenance_work_mem: ");
     }
 
+    @Tag("slow")
     @Test
     void reports_an_invalid_hba_rule_with_its_line_in_the_users_file() throws IOException {
         a.runManually(

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the monitoring statistics against real servers. */
 @Tag("monitoring")
+@Tag("slow")
 class ServerCheckupIT {
     private static final Duration LIMIT = Duration.ofSeconds(20);
     private static final long SOME_WAL = 1 << 20;

@@ -222,6 +222,7 @@ class ServerHealthIT {
         assertThat(await(CONNECTIONS_REFUSED)).contains("ALLOW_CONNECTIONS");
     }
 
+    @Tag("slow")
     @Test
     void the_check_does_not_keep_a_connection_that_is_reserved_for_superusers() throws Exception {
         health.close();
@@ -234,6 +235,7 @@ class ServerHealthIT {
         }
     }
 
+    @Tag("slow")
     @Test
     void exhausted_connections_and_pg_hba_rules_are_reported() throws Exception {
         try (TakenConnections taken = TakenConnections.ofClients(a)) {
@@ -288,6 +290,7 @@ class ServerHealthIT {
     }
 
     /** In version 13, pg_rewind creates a temporary table. */
+    @Tag("slow")
     @Test
     @Requires(minPostgres = 14)
     void a_standby_is_cloned_and_a_former_primary_is_rewound_at_the_wraparound_limit() throws Exception {
@@ -348,6 +351,7 @@ class ServerHealthIT {
         awaitNoIssue();
     }
 
+    @Tag("slow")
     @Test
     void a_standby_that_streams_without_replaying_is_reported() throws SQLException, IOException {
         TestServer b = servers.node(1);

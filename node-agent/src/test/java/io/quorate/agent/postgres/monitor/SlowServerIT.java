@@ -96,6 +96,7 @@ class SlowServerIT {
         assertThat(primary.server().observe().process()).isNotEqualTo(ServerProcess.PRIMARY);
     }
 
+    @Tag("slow")
     @Test
     void a_restarted_agent_recognizes_a_busy_primary_but_not_once_its_postmaster_is_stopped() {
         computeInHealthQuery();
@@ -107,6 +108,7 @@ class SlowServerIT {
         assertThat(primary.server().poll().process()).isEqualTo(ServerProcess.UNRESPONSIVE);
     }
 
+    @Tag("slow")
     @Test
     void a_server_that_neither_answers_nor_works_is_unresponsive() {
         primary.execute("INSERT INTO delay VALUES (30)");
@@ -114,6 +116,7 @@ class SlowServerIT {
         assertThat(await(primary, ServerProcess.UNRESPONSIVE).position()).isEmpty();
     }
 
+    @Tag("slow")
     @Test
     void the_unresponsive_timeout_does_not_start_again_when_the_session_is_given_up() {
         primary.restartAgent(new ResponseTimeouts(Duration.ofSeconds(8), Duration.ofMinutes(5)));
@@ -125,6 +128,7 @@ class SlowServerIT {
         assertThat(primary.server().poll().process()).isEqualTo(ServerProcess.UNRESPONSIVE);
     }
 
+    @Tag("slow")
     @Test
     void a_stopped_monitoring_backend_is_replaced() {
         primary.query(MONITORING_BACKEND).forEach(pid -> stop(Long.parseLong(pid)));

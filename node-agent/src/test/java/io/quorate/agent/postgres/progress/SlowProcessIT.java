@@ -90,6 +90,7 @@ class SlowProcessIT {
         servers.close();
     }
 
+    @Tag("slow")
     @Test
     void a_large_checkpoint_is_spread_and_continues_while_it_writes() throws Exception {
         a.execute("ALTER SYSTEM SET log_checkpoints = on");
@@ -115,6 +116,7 @@ class SlowProcessIT {
         assertThat(a.server().remarks().notes()).isEmpty();
     }
 
+    @Tag("slow")
     @Test
     void a_shutdown_checkpoint_continues_while_it_writes() throws Exception {
         fill("UNLOGGED");
@@ -136,6 +138,7 @@ class SlowProcessIT {
         assertThat(notes).anyMatch(note -> note.matches("recovery in progress .* replaying WAL segment .*"));
     }
 
+    @Tag("slow")
     @Test
     void a_stopped_checkpointer_fails_the_checkpoint_and_the_shutdown() throws Exception {
         fill("");
@@ -150,6 +153,7 @@ class SlowProcessIT {
                 .contains("did not stop");
     }
 
+    @Tag("slow")
     @Test
     void a_checkpoint_is_abandoned_when_commits_wait_for_a_standby() throws Exception {
         a.done(a.server()
@@ -163,6 +167,7 @@ class SlowProcessIT {
                         failed -> assertThat(failed.extent()).isEqualTo(ActionResult.Extent.COMMITS_BLOCKED));
     }
 
+    @Tag("slow")
     @Test
     void a_checkpoint_is_abandoned_when_the_postmaster_is_stopped() throws Exception {
 

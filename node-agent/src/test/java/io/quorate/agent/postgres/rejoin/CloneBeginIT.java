@@ -57,6 +57,7 @@ class CloneBeginIT {
         servers.close();
     }
 
+    @Tag("slow")
     @Test
     void without_a_free_sender_nothing_is_stopped() throws SQLException {
         servers.makeStandby(b, a);
@@ -79,6 +80,7 @@ class CloneBeginIT {
         assertRefused(a.asUpstream(), "password authentication failed", "replication.password");
     }
 
+    @Tag("slow")
     @Test
     void a_role_that_may_not_call_what_pg_rewind_calls_stops_nothing() {
         servers.makeStandby(b, a);
@@ -92,6 +94,7 @@ class CloneBeginIT {
         assertThat(b.observe().postmaster()).isEqualTo(postmaster);
     }
 
+    @Tag("slow")
     @Test
     @Requires(root = true)
     void without_disk_space_for_a_second_copy_nothing_is_stopped_and_the_sizes_are_reported() throws Exception {
@@ -140,6 +143,7 @@ class CloneBeginIT {
         }
     }
 
+    @Tag("slow")
     @Test
     void the_size_of_a_copy_is_known_soon_however_many_files_there_are() throws IOException, SQLException {
         Path database = a.dataFile("base/1");
@@ -185,6 +189,7 @@ class CloneBeginIT {
         }
     }
 
+    @Tag("slow")
     @Test
     void a_standby_with_a_tablespace_is_cloned_again_and_again() throws IOException {
         Path location = Files.createDirectory(servers.root().resolve("fast=disk"));
@@ -208,6 +213,7 @@ class CloneBeginIT {
         assertThat(a.query("SELECT id::text FROM there")).containsExactly("7");
     }
 
+    @Tag("slow")
     @Test
     void wal_on_a_volume_of_its_own_stays_there() throws IOException {
         servers.makeStandby(b, a);

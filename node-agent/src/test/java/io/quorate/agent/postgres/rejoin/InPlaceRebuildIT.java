@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the delta restore over a node's own data. */
 @Tag("rejoin")
+@Tag("slow")
 class InPlaceRebuildIT extends RebuildFixture {
     private int starts;
 
@@ -53,7 +54,6 @@ class InPlaceRebuildIT extends RebuildFixture {
     }
 
     @Test
-    @Tag("slow")
     void a_start_by_hand_after_any_interruption_fails_or_is_read_only() throws Exception {
         backedUp.backUp("full");
         servers.makeStandby(node, primary);
@@ -114,7 +114,6 @@ class InPlaceRebuildIT extends RebuildFixture {
     }
 
     @Test
-    @Tag("slow")
     void tablespaces_and_a_linked_wal_directory_are_reused() throws Exception {
         backedUp.backUp("full");
         primary.execute("CREATE TABLESPACE s LOCATION '" + backedUp.directory("table space") + "'");

@@ -70,6 +70,7 @@ class InterruptedRejoinIT {
         }
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @EnumSource(
             value = Boundary.class,
@@ -105,6 +106,7 @@ class InterruptedRejoinIT {
         assertFollows(left, incarnation);
     }
 
+    @Tag("slow")
     @Test
     void a_rewind_whose_agent_is_lost_before_it_changes_anything_is_made_again() throws InterruptedException {
         TestServer left = diverge();
@@ -137,6 +139,7 @@ class InterruptedRejoinIT {
         assertFollows(left, incarnation);
     }
 
+    @Tag("slow")
     @Test
     void clone_interrupted_before_the_directory_swap_leaves_only_the_old_standby() throws InterruptedException {
         TestServer left = standby();
@@ -165,6 +168,7 @@ class InterruptedRejoinIT {
         assertFollows(left, incarnation);
     }
 
+    @Tag("slow")
     @Test
     void killed_pg_basebackup_leaves_the_previous_data_and_can_be_repeated() throws Exception {
         TestServer left = standby();
@@ -177,6 +181,7 @@ class InterruptedRejoinIT {
         assertFollows(left, incarnation);
     }
 
+    @Tag("slow")
     @Test
     void pg_rewind_that_outlives_its_agent_is_killed_before_the_directory_is_touched() throws Exception {
         TestServer left = diverge();
@@ -191,6 +196,7 @@ class InterruptedRejoinIT {
         assertFollows(left, incarnation);
     }
 
+    @Tag("slow")
     @Test
     void pg_basebackup_that_outlives_its_agent_is_killed_before_the_previous_data_is_started() throws Exception {
         TestServer left = standby();
@@ -205,6 +211,7 @@ class InterruptedRejoinIT {
         assertFollows(left, incarnation);
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @EnumSource(
             value = Boundary.class,

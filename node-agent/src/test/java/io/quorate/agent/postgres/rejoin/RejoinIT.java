@@ -146,6 +146,7 @@ class RejoinIT {
         assertThat(a.query("SELECT id::text FROM kept")).containsExactly("2");
     }
 
+    @Tag("slow")
     @Test
     void a_rewind_that_cannot_reach_its_source_leaves_the_directory_as_it_was() {
         divergeByCrash();
@@ -158,6 +159,7 @@ class RejoinIT {
     }
 
     /** Simulates a directory at the root of a volume, where only root can read {@code lost+found}. */
+    @Tag("slow")
     @Test
     void a_rewind_that_fails_before_it_changes_anything_leaves_the_directory_as_it_was() throws IOException {
         divergeByCrash();
@@ -172,6 +174,7 @@ class RejoinIT {
         a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
     }
 
+    @Tag("slow")
     @Test
     void a_rewind_without_disk_space_for_the_sources_wal_changes_nothing() throws IOException {
         divergeByCrash();
@@ -204,6 +207,7 @@ class RejoinIT {
         assertThat(a.observe().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
     }
 
+    @Tag("slow")
     @Test
     void a_stalled_clone_leaves_the_previous_data_and_can_be_repeated() throws IOException {
         a.execute("INSERT INTO kept VALUES (1)");
@@ -226,6 +230,7 @@ class RejoinIT {
         assertThat(b.query("SELECT id::text FROM kept")).isEqualTo(List.of("1"));
     }
 
+    @Tag("slow")
     @Test
     void a_rewind_that_stalls_while_it_copies_is_unfinished() throws IOException {
         divergeByCrash();
@@ -252,6 +257,7 @@ class RejoinIT {
         servers.makeStandby(a, b);
     }
 
+    @Tag("slow")
     @Test
     void a_standby_that_runs_is_stopped_to_be_cloned() throws IOException {
         a.execute("INSERT INTO kept VALUES (1)");

@@ -59,6 +59,7 @@ class RewindWalIT {
         servers.close();
     }
 
+    @Tag("slow")
     @Test
     void the_wal_of_a_checkpoint_that_spans_segments_is_kept_although_the_source_has_recycled_it() {
         String redoSegment = checkpointAcrossSegments();
@@ -137,6 +138,7 @@ class RewindWalIT {
         assertFollows();
     }
 
+    @Tag("slow")
     @Test
     void recovery_gives_up_when_the_source_removes_its_wal_during_the_rewind() {
         diverge();
@@ -159,6 +161,7 @@ class RewindWalIT {
         assertThat(steps(a).canResumeRewind()).isFalse();
     }
 
+    @Tag("slow")
     @Test
     void a_rewind_whose_source_crashes_while_it_copies_is_resumed_on_the_next_timeline() throws Exception {
         checkpointAcrossSegments();
@@ -188,6 +191,7 @@ class RewindWalIT {
         assertThat(a.query("SELECT count(*)::text FROM later")).containsExactly("1000");
     }
 
+    @Tag("slow")
     @Test
     void unarchived_wal_that_an_interrupted_rewind_has_removed_is_kept() throws IOException {
         String segment = checkpointAcrossSegments();
@@ -208,6 +212,7 @@ class RewindWalIT {
                 .exists();
     }
 
+    @Tag("slow")
     @Test
     void a_rewind_is_not_resumed_in_a_data_directory_that_was_replaced() throws IOException {
         diverge();
@@ -221,6 +226,7 @@ class RewindWalIT {
         assertThat(a.dataFile("backup_label")).as("nothing was undone").exists();
     }
 
+    @Tag("slow")
     @Test
     void a_rewind_that_was_given_up_for_a_clone_is_not_resumed_when_the_clone_fails() throws Exception {
         diverge();

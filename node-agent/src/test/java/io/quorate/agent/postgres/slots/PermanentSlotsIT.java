@@ -237,6 +237,7 @@ class PermanentSlotsIT {
     }
 
     /** Some client libraries, such as Postgrex in its documented example, confirm one byte more than they have received. */
+    @Tag("slow")
     @Test
     void a_consumer_that_confirms_slightly_more_than_it_has_received_keeps_its_slot() throws SQLException, IOException {
         awaitValidCopies();
@@ -305,6 +306,7 @@ class PermanentSlotsIT {
                 .containsSubsequence("INSERT: id[integer]:2", "INSERT: id[integer]:3", "INSERT: id[integer]:4");
     }
 
+    @Tag("slow")
     @Test
     void a_copy_follows_and_its_server_stops_while_a_long_transaction_is_under_way() throws SQLException {
         try (ServerSession session = a.openSession()) {
@@ -345,6 +347,7 @@ class PermanentSlotsIT {
         servers.startStandby(b, a);
     }
 
+    @Tag("slow")
     @Test
     void a_slot_without_a_local_record_is_treated_as_lost_with_the_primary() throws IOException {
         Files.delete(b.settings().state().resolve("slots.txt"));
@@ -357,6 +360,7 @@ class PermanentSlotsIT {
                         event.contains("backup was re-created") || event.contains("changes has lost its position"));
     }
 
+    @Tag("slow")
     @Test
     void a_slot_with_an_invalid_copy_is_reported_and_blocked_until_it_is_removed() {
         assertThat(b.query("SELECT slot_name FROM pg_replication_slots")).contains("changes");
@@ -381,6 +385,7 @@ class PermanentSlotsIT {
         assertThat(b.server().problems()).isEmpty();
     }
 
+    @Tag("slow")
     @Test
     void placeholders_may_use_the_slots_that_are_reserved_for_further_nodes() {
         a.queryIn(
@@ -397,6 +402,7 @@ class PermanentSlotsIT {
                 .allMatch(event -> event.contains("has lost its position"));
     }
 
+    @Tag("slow")
     @Test
     void a_lost_slot_is_reported_while_there_is_no_room_for_its_placeholder() {
         a.queryIn(APP, "SELECT slot_name FROM pg_create_logical_replication_slot('other', 'test_decoding')");
@@ -419,6 +425,7 @@ class PermanentSlotsIT {
                 .contains("drop the slot");
     }
 
+    @Tag("slow")
     @Test
     void an_unprotected_slot_is_reported_before_and_after_its_loss_until_it_is_dropped() throws IOException {
         a.queryIn(APP, "SELECT slot_name FROM pg_create_logical_replication_slot('other', 'test_decoding')");
