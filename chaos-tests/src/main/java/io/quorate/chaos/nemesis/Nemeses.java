@@ -19,8 +19,41 @@ public final class Nemeses {
         return all().stream().filter(nemesis -> nemesis.appliesTo(shape)).toList();
     }
 
+    /** The groups into which the full tier divides the faults. */
+    public enum Group {
+        HOSTS,
+        PROCESSES,
+        NETWORKS,
+        DISKS,
+        CLOCKS,
+        LOADS,
+        MANUAL_ACTIONS,
+        PAIRS
+    }
+
     static List<Nemesis> all() {
+        return in(Group.values());
+    }
+
+    /** Returns the faults of these groups. */
+    public static List<Nemesis> in(Group... groups) {
         List<Nemesis> all = new ArrayList<>();
+        for (Group group : groups) {
+            switch (group) {
+                case HOSTS -> addHosts(all);
+                case PROCESSES -> addProcesses(all);
+                case NETWORKS -> addNetworks(all);
+                case DISKS -> addDisks(all);
+                case CLOCKS -> addClocks(all);
+                case LOADS -> addLoads(all);
+                case MANUAL_ACTIONS -> addManualActions(all);
+                case PAIRS -> addPairs(all);
+            }
+        }
+        return List.copyOf(all);
+    }
+
+    private static void addHosts(List<Nemesis> all) {
         for (Target target : List.of(Target.PRIMARY, Target.STANDBY, Target.COORDINATOR)) {
             all.add(new HostKilled(target, false));
             all.add(new HostKilled(target, true));
@@ -28,6 +61,9 @@ public final class Nemeses {
         }
         all.add(new AllHostsKilled(false));
         all.add(new AllHostsKilled(true));
+    }
+
+    private static void addProcesses(List<Nemesis> all) {
         for (ProcessGroup part : List.of(
                 ProcessGroup.AGENT,
                 ProcessGroup.GUARDS,
@@ -44,13 +80,6 @@ public final class Nemeses {
                 ProcessGroup.POSTGRESQL)) {
             all.add(new PartStopped(Target.PRIMARY, part));
         }
-        addNetworks(all);
-        addDisks(all);
-        addClocks(all);
-        addLoads(all);
-        addManualActions(all);
-        addPairs(all);
-        return List.copyOf(all);
     }
 
     private static void addNetworks(List<Nemesis> all) {
