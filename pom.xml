@@ -655,7 +655,7 @@
         <excludedGroups />
       </properties>
     </profile>
-    <!-- Shortens the unit tests for deploy/local/verify. A class that reads one of these properties needs the tag "sampled". -->
+    <!-- Shortens the unit tests outside the release tier. A class that reads one of these properties needs the tag "sampled". -->
     <profile>
       <id>sample</id>
       <properties>
@@ -669,6 +669,8 @@
             <configuration>
               <systemPropertyVariables>
                 <simulation.seeds>5</simulation.seeds>
+                <revert.runs>4</revert.runs>
+                <sites.runs>5</sites.runs>
                 <standby.runs>2</standby.runs>
                 <sync.seeds>50</sync.seeds>
               </systemPropertyVariables>

@@ -24,11 +24,9 @@ jobs:
       fail-fast: false
       matrix:
         part: ${{ fromJSON(needs.list.outputs.parts) }}
-    # These parts download packages from the host's Debian mirror, and GitHub has no Debian runner of its own.
-    runs-on: >-
-      ${{ (contains(matrix.part, 'Debian') || contains(matrix.part, 'pgBackRest') || contains(matrix.part, 'PostgreSQL 19')
-      || contains(matrix.part, 'Ansible') || contains(matrix.part, 'migrations')) && vars.DEBIAN_RUNNER || 'ubuntu-24.04' }}
-    timeout-minutes: 60
+    # Most parts download packages from the host's Debian mirror, and GitHub has no Debian runner of its own.
+    runs-on: ${{ vars.DEBIAN_RUNNER || 'ubuntu-24.04' }}
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
         with:

@@ -72,11 +72,14 @@ timed_maven() {
     return "$code"
 }
 
+# Prints the path of a part's files, without the suffix of the log, of the list of tests or of the result.
+files_of() { printf '%s\n' "$project_root/target/verify/${1//[^[:alnum:]]/-}"; }
+
 # Runs Maven, and ends with its errors and the path of its log. Arguments: NAME MAVEN_ARGUMENT...
 logged_maven() {
     local name=$1 begun=$SECONDS code=0 result=passed times started
     shift
-    maven_log=$project_root/target/verify/$(printf %s "$name" | tr -cs '[:alnum:]' -).log
+    maven_log=$(files_of "$name").log
     rm -f "$maven_log"
     log_line "mvn ${*@Q}"
     say "running $name"
@@ -101,7 +104,9 @@ logged_maven() {
 # Prints what took how long since the first step, also of a run that has failed or was interrupted.
 tell_times() {
     if [[ $notes ]]; then
-        "$JAVA_HOME/bin/java" "$timing_report" "$project_root" "$notes" || say "could not produce the timing report: see the messages above"
+        "$JAVA_HOME/bin/java" "$timing_report" "$project_root" "$notes" "${maven_log%.log}.tsv" ||
+            say "could not produce the timing report: see the messages above"
+        [[ ${QUORATE_LOCAL_STYLE-} != here ]] || rm -f "${maven_log%.log}.tsv"
         rm -f "$notes" "$notes.reading"
     fi
 }

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.stream.Stream;
 import javax.xml.stream.XMLInputFactory;
 import javax.xml.stream.XMLStreamException;
@@ -15,11 +16,12 @@ import javax.xml.stream.XMLStreamReader;
 
 /**
  * Reports the duration of each step of a {@code deploy/local/verify} run, and the slowest test classes. The script runs
- * this source file directly ({@code java TimingReport.java ROOT NOTES}), even after a build that compiled nothing, so
+ * this source file directly ({@code java TimingReport.java ROOT NOTES TESTS}), even after a build that compiled nothing, so
  * it may depend only on the JDK.
  *
  * <p>ROOT is the checkout. NOTES has one line, {@code MILLISECONDS NAME}, for each step that was started. Reports that
- * Maven wrote before the first step belong to another run.
+ * Maven wrote before the first step belong to another run. The file TESTS gets one line for each test, with its
+ * outcome, its seconds, its name and the reason of a failure or a skip, separated by tabs.
  */
 final class TimingReport {
     private static final int MAX_CLASSES = 30;
@@ -34,12 +36,14 @@ final class TimingReport {
 
     private final List<Step> steps = new ArrayList<>();
     private final List<TestClass> classes = new ArrayList<>();
+    private final List<String> tests = new ArrayList<>();
     private final List<String> warnings = new ArrayList<>();
 
     private TimingReport() {}
 
     public static void main(String[] arguments) throws IOException {
-        System.out.print(of(Path.of(arguments[0]), Path.of(arguments[1]), System.currentTimeMillis()));
+        System.out.print(
+                of(Path.of(arguments[0]), Path.of(arguments[1]), Path.of(arguments[2]), System.currentTimeMillis()));
     }
 
     /**
@@ -47,7 +51,7 @@ final class TimingReport {
      *
      * @param end the end time of the last step, in milliseconds on the same clock as the notes
      */
-    static String of(Path root, Path notes, long end) throws IOException {
+    static String of(Path root, Path notes, Path tests, long end) throws IOException {
         TimingReport report = new TimingReport();
         for (String line : Files.readAllLines(notes)) {
             int space = line.indexOf(' ');
@@ -61,6 +65,7 @@ final class TimingReport {
                         && attributes.lastModifiedTime().toMillis() + TICK_MILLIS >= begun)) {
             files.sorted().forEach(file -> report.read(root.relativize(file), file));
         }
+        Files.write(tests, report.tests);
         return report.text(end);
     }
 
@@ -80,11 +85,41 @@ final class TimingReport {
                     name.substring(name.lastIndexOf('.') + 1),
                     relativePath.getName(2).toString().startsWith("surefire") ? "unit" : "integration",
                     Integer.parseInt(xml.getAttributeValue(null, "tests"))));
+            while (xml.hasNext()) {
+                if (xml.next() == XMLStreamReader.START_ELEMENT
+                        && xml.getLocalName().equals("testcase")) {
+                    tests.add(readTest(xml, name.substring(name.lastIndexOf('.') + 1)));
+                }
+            }
         } catch (IOException | XMLStreamException | RuntimeException e) {
             // For example, the run was killed while it was writing the report.
             warnings.add("not counted: " + relativePath + " ("
                     + String.valueOf(e.getMessage()).lines().findFirst().orElse("") + ")");
         }
+    }
+
+    private static String readTest(XMLStreamReader xml, String testClass) throws XMLStreamException {
+        // The cases of a parameterized test are listed under the name of their method.
+        String name = testClass + "." + attribute(xml, "name").replaceFirst("[(\\[{].*", "");
+        String seconds = attribute(xml, "time");
+        String outcome = "passed";
+        String reason = "";
+        while (xml.next() != XMLStreamReader.END_ELEMENT || !xml.getLocalName().equals("testcase")) {
+            if (xml.isStartElement() && xml.getLocalName().matches("failure|error|skipped")) {
+                outcome = xml.getLocalName().equals("skipped") ? "skipped" : "failed";
+                reason = attribute(xml, "message");
+                reason = reason.isEmpty() ? firstLine(xml.getElementText()) : reason;
+            }
+        }
+        return String.join("\t", outcome, seconds, name, reason);
+    }
+
+    private static String attribute(XMLStreamReader xml, String name) {
+        return firstLine(Objects.toString(xml.getAttributeValue(null, name), ""));
+    }
+
+    private static String firstLine(String text) {
+        return text.strip().lines().findFirst().orElse("").replace('\t', ' ');
     }
 
     private String text(long end) {

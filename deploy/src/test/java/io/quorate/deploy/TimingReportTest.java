@@ -43,7 +43,8 @@ class TimingReportTest {
         Path notes =
                 Files.writeString(folder.resolve("notes"), "2000 engine and image\n3500 node-agent\n4000 deploy\n");
 
-        assertThat(TimingReport.of(folder, notes, 10_000)).startsWith("""
+        assertThat(TimingReport.of(folder, notes, folder.resolve("tests"), 10_000))
+                .startsWith("""
 
                 Build times:
 
@@ -62,11 +63,34 @@ class TimingReportTest {
     }
 
     @Test
+    void each_test_is_listed_with_its_outcome() throws IOException {
+        Files.writeString(report("deploy", "failsafe", "KillIT", "7"), """
+                <testsuite name="io.quorate.KillIT" time="7" tests="4">
+                  <testcase name="one(Incident)[1]" time="1"><system-out>error</system-out></testcase>
+                  <testcase name="two" time="2"><failure message="&#10;a lost row&#10;more"/></testcase>
+                  <testcase name="three" time="4"><error>a stack trace</error></testcase>
+                  <testcase name="four" time="0"><skipped message="no feature"/></testcase>
+                </testsuite>
+                """);
+        Path tests = folder.resolve("tests");
+
+        TimingReport.of(folder, Files.writeString(folder.resolve("notes"), "2000 Maven\n"), tests, 3_000);
+
+        assertThat(Files.readAllLines(tests))
+                .containsExactly(
+                        "passed\t1\tKillIT.one\t",
+                        "failed\t2\tKillIT.two\ta lost row",
+                        "failed\t4\tKillIT.three\ta stack trace",
+                        "skipped\t0\tKillIT.four\tno feature");
+    }
+
+    @Test
     void lists_at_most_thirty_classes() throws IOException {
         for (int i = 1; i <= 31; i++) {
             report("deploy", "failsafe", "Number" + i + "IT", String.valueOf(i));
         }
-        String text = TimingReport.of(folder, Files.writeString(folder.resolve("notes"), "2000 Maven\n"), 3_000);
+        String text = TimingReport.of(
+                folder, Files.writeString(folder.resolve("notes"), "2000 Maven\n"), folder.resolve("tests"), 3_000);
         assertThat(text).contains("30 slowest of 31 test classes:", " Number31IT ", " Number2IT ");
         assertThat(text).doesNotContain(" Number1IT ");
     }

@@ -19,37 +19,46 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests which parts {@code verify --all} runs. Maven, git and their inputs are stubs. */
 class VerifyPartsTest {
-    /** The number of parts that run without being requested. */
-    private static final int PARTS = 78;
-
     /** Matches the annotations that keep a test out of {@code .ci/run}. */
     private static final Pattern NOT_ON_EVERY_CHANGE =
             Pattern.compile("@Tag\\(\"(slow|chaos|chaos-soak)\"\\)|@EnabledIf");
 
     private static final Pattern TEST_METHOD = Pattern.compile("(?m)^ +@(\\w*Test|TestFactory|TestTemplate)\\b");
-    private static final Pattern CLASS_LIST = Pattern.compile("-Dit\\.test=(\\S+)");
+    private static final Pattern FIRST_TAG = Pattern.compile("-D(?:chaos\\.)?groups=([a-z-]+)");
+    private static final String FIT = "This commit is fit for release";
 
     private static final Path MODULE =
             Path.of(System.getProperty("basedir", "")).toAbsolutePath();
+
+    private static final List<String> PARTS = CommandRun.of(
+                    Map.of(), List.of(MODULE.resolve("local/verify").toString(), "--list"))
+            .output()
+            .lines()
+            .toList();
 
     /** The Maven stub records its arguments, and fails the simulation part if the file {@code fails} exists. */
     private static final String STUBS = """
             checked_out=c0ffee
             differences=''
+            outcome_of_tests=passed
             git() { if [[ $3 == status ]]; then printf %s "$differences"; else echo "$checked_out"; fi; }
-            is_root() { true; }
-            ensure() { true; }
+            pgbackrest() { echo 'pgBackRest 2.45'; }
+            ensure() { echo "$*" >>installed; }
             prepare_image() { true; }
             logged_maven() {
+                local tests=$(files_of "$1").tsv
+                [[ $1 != build ]] || { echo built >>builds && return; }
                 shift
+                printf '%s\\t1\\tOneIT.one\\ta reason\\n' "$outcome_of_tests" >"$tests"
                 [[ ${QUORATE_LOCAL_STYLE-} != here ]] || echo "$*" >>linted
                 echo "$*" >>ran
-                [[ ! ${maven_wrapper-} ]] || echo "${maven_wrapper##*/} $*" >>wrapped
-                [[ ! -e fails || $* != *simulated-lives.tsv* ]] || return "$(cat fails)"
+                [[ ! ${maven_wrapper-} ]] || echo "${maven_wrapper[*]} $*" >>wrapped
+                [[ -e fails && $* == *groups=simulation* ]] || return 0
+                printf 'failed\\t1\\tTwoIT.two\\ta lost row\\n' >>"$tests"
+                return "$(cat fails)"
             }
             tools='JDK 17'
             project_root=$PWD
-            passed_parts=$PWD/target/passed-parts.txt
             """;
 
     @TempDir
@@ -59,23 +68,35 @@ class VerifyPartsTest {
     void there_is_a_large_configuration() throws IOException {
         Files.createDirectories(folder.resolve("consensus/model"));
         Files.createFile(folder.resolve("consensus/model/Large.cfg"));
+        Files.createDirectories(folder.resolve("deploy/src/test/java"));
     }
 
     @Test
-    void every_part_runs_with_the_arguments_of_the_caller_and_none_is_repeated_on_the_same_commit() throws IOException {
-        assertThat(runAll("").exitCode()).isZero();
-        List<String> ran = ran();
-        assertThat(ran).hasSize(PARTS).allMatch(line -> line.contains(" -o "));
-        assertThat(ran.get(0)).isEqualTo("-B -ntp -Dincluded.integration-tests=quick -T2 -Psample -o verify");
-        assertThat(ran).anyMatch(line -> line.contains(" -Dit.test=PageCostIT "));
-        assertThat(ran).anyMatch(line -> line.contains(" -Dit.test=*SystemdIT "));
-        assertThat(ran).anyMatch(line -> line.contains(" -Dit.test=AnsibleIT "));
-        assertThat(ran).anyMatch(line -> line.contains("-pl node-agent") && line.contains("-Dpostgres.version=18"));
+    void every_part_runs_after_one_build_and_none_is_repeated_on_the_same_commit() throws IOException {
+        CommandRun first = runAll("");
+        assertThat(first.exitCode()).as(first.output()).isZero();
+        assertThat(ran()).hasSameSizeAs(PARTS).allMatch(line -> line.contains(" -Drelease.run=true "));
+        assertThat(folder.resolve("builds")).hasContent("built");
+        assertThat(folder.resolve("target/verify/report.txt"))
+                .content()
+                .contains("Commit c0ffee", FIT)
+                .contains(PARTS);
 
         CommandRun again = runAll("");
         assertThat(again.exitCode()).isZero();
-        assertThat(again.output()).contains("quick tests: skipped, because it already passed on this commit");
+        assertThat(again.output()).contains("quick tests: skipped, because it already passed on this commit", FIT);
         assertThat(ran()).isEmpty();
+
+        assertThat(runAll("checked_out=decaf; chosen_parts=(security)").output())
+                .containsPattern("passed +decaf .* slow tests of security")
+                .containsPattern("passed +c0ffee .* slow tests of fencing")
+                .doesNotContain(FIT);
+    }
+
+    @Test
+    void maven_arguments_reach_every_part_and_prevent_the_verdict() throws IOException {
+        assertThat(runAll("arguments=(-Drelease.run=false)").output()).doesNotContain(FIT);
+        assertThat(ran()).hasSameSizeAs(PARTS).allMatch(line -> line.matches(".*run=true .*-Drelease.run=false .*"));
     }
 
     @ParameterizedTest
@@ -85,18 +106,18 @@ class VerifyPartsTest {
         "other arguments for Maven, arguments=(-q)",
         "--again,                   again=yes"
     })
-    void all_parts_run_again_with(String difference, String change) throws IOException {
-        runAll("");
-        int parts = ran().size();
-        assertThat(runAll(change).exitCode()).isZero();
-        assertThat(ran()).as(difference).hasSize(parts);
+    void a_part_runs_again_with(String difference, String change) throws IOException {
+        runAll("chosen_parts=(security)");
+        assertThat(runAll("chosen_parts=(security); " + change).exitCode()).isZero();
+        assertThat(ran()).as(difference).hasSize(2);
     }
 
     @Test
-    void results_of_a_modified_checkout_are_not_recorded() throws IOException {
-        CommandRun run = runAll("differences='?? new'");
+    void results_of_a_modified_checkout_do_not_count_for_the_commit() throws IOException {
+        CommandRun run = runAll("chosen_parts=(security); differences='?? new'");
         assertThat(run.output()).contains("the working tree does not match a commit");
-        assertThat(folder.resolve("target/passed-parts.txt")).doesNotExist();
+        runAll("chosen_parts=(security)");
+        assertThat(ran()).hasSize(2);
     }
 
     @Test
@@ -104,39 +125,43 @@ class VerifyPartsTest {
         CommandRun failed = runAll("echo 1 >fails");
         assertThat(failed.exitCode()).isEqualTo(1);
         assertThat(failed.output())
-                .contains("FAILED         simulation: random faults", "passed         a round of the benchmark");
+                .containsPattern(
+                        "FAILED +c0ffee +\\d+ +1 +1 +0 +simulation.*\n +failed: TwoIT.two: a lost row\npassed ")
+                .doesNotContain(FIT);
         ran();
 
-        assertThat(runAll("rm fails").exitCode()).isZero();
-        assertThat(ran()).singleElement().asString().contains("SimulationRangesIT");
+        assertThat(runAll("rm fails").output()).contains(FIT);
+        assertThat(ran()).singleElement().asString().contains("groups=simulation");
     }
 
     @Test
-    void chosen_parts_run_alone_and_count_for_the_whole() throws IOException {
-        CommandRun chosen = runAll("chosen_parts=('PostgreSQL 17' benchmark)");
-        assertThat(chosen.exitCode()).isZero();
-        assertThat(chosen.output())
-                .contains("passed         a round of the benchmark")
-                .doesNotContain("every change");
-        assertThat(ran()).hasSize(9);
-
-        assertThat(runAll("").exitCode()).isZero();
-        assertThat(ran()).hasSize(PARTS - 9);
+    void a_part_fails_if_all_its_tests_were_skipped() {
+        CommandRun run = runAll("chosen_parts=(security); outcome_of_tests=skipped");
+        assertThat(run.exitCode()).isOne();
+        assertThat(run.output()).contains("skipped: OneIT.one: a reason");
     }
 
     @Test
-    void the_backup_tests_get_a_newer_pgbackrest_only_if_the_installed_one_is_too_old() throws IOException {
-        runAll("pgbackrest() { echo 'pgBackRest 2.55.1'; }");
-        assertThat(Files.readAllLines(folder.resolve("wrapped")))
-                .allMatch(line -> line.contains("-Dpostgres.version=19"));
+    void a_part_installs_the_tools_that_its_tests_declare() throws IOException {
+        Path tests = folder.resolve("deploy/src/test/java");
+        String source = "@Tag(\"%s\")\n@Requires(\n    root = true,\n    tools = {%s})\n";
+        Files.writeString(tests.resolve("OneIT.java"), source.formatted("security", "\"jq\", \"vde-switch\""));
+        Files.writeString(tests.resolve("TwoIT.java"), source.formatted("routing", "\"haproxy\""));
 
-        runAll("again=yes; pgbackrest() { echo 'pgBackRest 2.45'; }");
+        runAll("chosen_parts=(security)");
+
+        assertThat(folder.resolve("installed")).hasContent("jq vde-switch");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2.55.1, 19", "2.45, 17 19 16 18"})
+    void a_part_gets_a_newer_pgbackrest_only_if_the_installed_one_is_too_old(String installed, String versions)
+            throws IOException {
+        runAll("chosen_parts=('servers of'); pgbackrest() { echo 'pgBackRest " + installed + "'; }");
+
         assertThat(Files.readAllLines(folder.resolve("wrapped")))
-                .filteredOn(line -> !line.contains("-Dpostgres.version=19"))
-                .hasSize(4)
-                .allMatch(line -> line.startsWith("with-new-pgbackrest ") && line.contains("-Dpostgres.version=17"))
-                .anyMatch(line -> line.contains("*Backup*IT"))
-                .anyMatch(line -> line.contains("RestoreIT"));
+                .map(line -> line.replaceFirst(".*with-new-pgbackrest .*-Dpostgres.version=(\\d+).*", "$1"))
+                .containsExactly(versions.split(" ", -1));
     }
 
     @Test
@@ -145,30 +170,23 @@ class VerifyPartsTest {
         assertThat(run.exitCode()).isEqualTo(2);
         assertThat(run.output())
                 .contains(
-                        "  the cost of the page\n",
+                        "  quick tests\n",
                         "invalid value \"*\" for --part: expected a substring of one of the part names");
         assertThat(ran()).isEmpty();
     }
 
     @Test
     void each_listed_name_selects_only_its_own_part() {
-        List<String> names = CommandRun.of(
-                        Map.of(), List.of(MODULE.resolve("local/verify").toString(), "--list"))
-                .output()
-                .lines()
-                .toList();
-
-        assertThat(names)
-                .hasSize(PARTS)
-                .allSatisfy(name -> assertThat(names)
+        assertThat(PARTS)
+                .isNotEmpty()
+                .allSatisfy(name -> assertThat(PARTS)
                         .filteredOn(other -> other.contains(name))
                         .hasSize(1));
     }
 
     @Test
     void the_longest_parts_run_only_on_request() throws IOException {
-        assertThat(runAll("").output()).contains("on request     large model Large.cfg");
-        assertThat(ran()).noneMatch(line -> line.matches(".*(Large.cfg|-Pendurance|SoakIT|large.megabytes).*"));
+        assertThat(PARTS).noneMatch(name -> name.matches("large model.*|endurance.*|10 GB.*|.*benchmark.*"));
 
         runAll("chosen_parts=('large model')");
         assertThat(ran()).singleElement().asString().contains("-Dmodel.config=Large.cfg");
@@ -178,7 +196,7 @@ class VerifyPartsTest {
     void the_parts_for_every_change_check_the_style_and_do_not_repeat_the_quick_tests() throws IOException {
         runAll("chosen_parts=('every change')");
 
-        assertThat(folder.resolve("linted")).hasContent("-B -ntp -o test-compile spotless:check");
+        assertThat(folder.resolve("linted")).hasContent("-B -ntp -Drelease.run=true test-compile spotless:check");
         assertThat(ran())
                 .filteredOn(line -> line.endsWith(" verify"))
                 .hasSize(3)
@@ -186,8 +204,7 @@ class VerifyPartsTest {
                 .filteredOn(line -> !line.contains("-Dtest=None"))
                 .singleElement()
                 .asString()
-                .contains("-Dincluded.unit-tests=sampled|lengthy")
-                .doesNotContain("-Psample");
+                .contains("-Dincluded.unit-tests=lengthy");
     }
 
     @Test
@@ -198,10 +215,10 @@ class VerifyPartsTest {
         assertThat(ran()).isEmpty();
     }
 
-    /** Unit tests and untagged integration tests are selected by the suffix of their names. A part must name all others. */
+    /** Unit tests and untagged integration tests are selected by the suffix of their names. All others need a subject. */
     @Test
     void every_test_class_is_in_a_part() throws IOException {
-        runAll("chosen_parts=('')");
+        runAll("chosen_parts=('slow tests of' chaos: 'the model' simulation: benchmark 'with random faults')");
         List<String> parts = ran();
         List<String> inNoPart = new ArrayList<>();
 
@@ -211,7 +228,7 @@ class VerifyPartsTest {
             boolean needsContainers = source.contains("@Tag(\"chaos");
             boolean runs = name.endsWith("IT")
                     ? !NOT_ON_EVERY_CHANGE.matcher(source).find()
-                            || parts.stream().anyMatch(part -> selects(part, name, needsContainers))
+                            || parts.stream().anyMatch(part -> selects(part, source, needsContainers))
                     : name.endsWith("Test")
                             || source.contains("abstract class " + name)
                             || !TEST_METHOD.matcher(source).find();
@@ -221,19 +238,33 @@ class VerifyPartsTest {
         }
 
         assertThat(inNoPart)
-                .as("test classes that no part in deploy/local/parts.sh runs")
+                .as("test classes without a subject tag from deploy/local/parts.sh")
                 .isEmpty();
     }
 
-    private static boolean selects(String part, String name, boolean needsContainers) {
-        if (needsContainers && !part.contains("-Dchaos.groups=")) {
+    private static boolean selects(String part, String source, boolean needsContainers) {
+        if (needsContainers != part.contains("-Dchaos.groups=")) {
             return false;
         }
-        return CLASS_LIST
-                .matcher(part)
-                .results()
-                .flatMap(list -> Stream.of(list.group(1).split(",", -1)))
-                .anyMatch(pattern -> name.matches(pattern.replace("*", ".*")));
+        return FIRST_TAG.matcher(part).results().anyMatch(tag -> source.contains("@Tag(\"" + tag.group(1) + "\")"));
+    }
+
+    /** The exceptions skip a model whose verdict is recorded, and what the caller has excluded with a property. */
+    @Test
+    void no_test_skips_itself_in_a_release_run() throws IOException {
+        Pattern skip = Pattern.compile("(?m)^import .*\\.(Assumptions|Disabled\\w*|Enabled\\w*)\\b");
+        List<String> skipping = new ArrayList<>();
+        for (Path file : testSources()) {
+            if (!file.toString().contains("/deploy/benchmark/")
+                    && skip.matcher(Files.readString(file)).find()) {
+                skipping.add(String.valueOf(file.getFileName()));
+            }
+        }
+
+        assertThat(skipping)
+                .as("use @Requires or Needs.require")
+                .containsOnly(
+                        "Needs.java", "ProtocolModelIT.java", "ReferencePageTest.java", "SimulationRangesIT.java");
     }
 
     private static List<Path> testSources() throws IOException {
@@ -255,12 +286,11 @@ class VerifyPartsTest {
     void an_interrupted_run_resumes_where_it_stopped() throws IOException {
         CommandRun interrupted = runAll("echo 143 >fails");
         assertThat(interrupted.exitCode()).isEqualTo(143);
-        assertThat(interrupted.output())
-                .contains("interrupted during 'simulation: random faults': run the same command again");
+        assertThat(interrupted.output()).contains("interrupted during 'simulation: ", "run the same command again");
         int before = ran().size();
 
         assertThat(runAll("rm fails").exitCode()).isZero();
-        assertThat(ran()).hasSize(PARTS - before + 1).first().asString().contains("SimulationRangesIT");
+        assertThat(ran()).hasSize(PARTS.size() - before + 1).first().asString().contains("groups=simulation");
     }
 
     @ParameterizedTest
@@ -291,8 +321,8 @@ class VerifyPartsTest {
                         """
                         set -euo pipefail
                         cd "$2"
-                        for part in local/lib local/timing local/parts; do . "$1/$part.sh"; done
-                        arguments=(-o)
+                        for part in local/lib local/timing local/parts local/release; do . "$1/$part.sh"; done
+                        arguments=()
                         again=''
                         """ + STUBS + before + "\nrun_parts\n",
                         "verify",
