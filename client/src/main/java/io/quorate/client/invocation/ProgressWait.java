@@ -23,6 +23,8 @@ import java.util.function.Supplier;
  * Progress is a message of the call, or a change of the node's progress note in the status.
  */
 public final class ProgressWait {
+    /** The obstacle if the deadline cuts the first request short. */
+    public static final String NO_STATUS_IN_TIME = "the timeout expired before a majority of the agents responded";
 
     private static final Duration OPEN_ENDED = Duration.ofDays(365);
     private static final Duration POLL = Duration.ofSeconds(5);
@@ -136,17 +138,28 @@ public final class ProgressWait {
      */
     public Outcome<ClusterStatus> untilStatus(
             ClusterClient client, Function<ClusterStatus, Optional<String>> obstacle, Consumer<String> changes) {
-        Supplier<Outcome<ClusterStatus>> poll = () -> {
-            if (!(client.status(requestTimeout(STATUS_TIMEOUT)) instanceof Outcome.Done<ClusterStatus> now)) {
-                boolean isCutShort = hasWaited() && sinceProgress.left().isZero();
-                return new Outcome.Unknown<>(isCutShort ? reported : "no agent is responding");
-            }
-            Optional<String> reason = now.value().getSource() == StatusSource.STATUS_SOURCE_QUORUM
-                    ? obstacle.apply(now.value())
-                    : Optional.of("no majority of the agents is responding");
-            return reason.isPresent() ? new Outcome.Unknown<>(reason.get()) : now;
-        };
+        Supplier<Outcome<ClusterStatus>> poll =
+                () -> status(client, STATUS_TIMEOUT).then(now -> {
+                    Optional<String> reason = now.getSource() == StatusSource.STATUS_SOURCE_QUORUM
+                            ? obstacle.apply(now)
+                            : Optional.of("no majority of the agents is responding");
+                    return reason.isPresent() ? new Outcome.Unknown<>(reason.get()) : new Outcome.Done<>(now);
+                });
         return until(poll, Outcome::obstacle, changes);
+    }
+
+    /**
+     * Requests the status for one poll. A request that the deadline cut short says nothing about the agents, so it
+     * returns Unknown with the previous obstacle.
+     */
+    public Outcome<ClusterStatus> status(ClusterClient client, Duration defaultTimeout) {
+        Outcome<ClusterStatus> outcome = client.status(requestTimeout(defaultTimeout));
+        boolean isConfirmed = outcome instanceof Outcome.Done<ClusterStatus> done
+                && done.value().getSource() == StatusSource.STATUS_SOURCE_QUORUM;
+        if (!isConfirmed && sinceProgress.left().isZero()) {
+            return new Outcome.Unknown<>(hasWaited() ? reported : NO_STATUS_IN_TIME);
+        }
+        return outcome instanceof Outcome.Done ? outcome : new Outcome.Unknown<>("no agent is responding");
     }
 
     /** Returns true if a poll has found an obstacle. */

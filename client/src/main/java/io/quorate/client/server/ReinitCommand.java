@@ -183,8 +183,9 @@ public final class ReinitCommand implements Callable<Integer> {
 
         Watch poll(ClusterClient client, ProgressWait wait) {
             Stage now = Stage.RUNNING;
-            missing = Optional.of("no agent is responding");
-            if (client.status(wait.requestTimeout(QUERY_TIMEOUT)) instanceof Outcome.Done<ClusterStatus> done) {
+            Outcome<ClusterStatus> status = wait.status(client, QUERY_TIMEOUT);
+            missing = status.obstacle();
+            if (status instanceof Outcome.Done<ClusterStatus> done) {
                 wait.observe(done.value(), node);
                 missing = ReinitProgress.missing(done.value(), node, oldIncarnation);
                 now = ReinitProgress.stage(done.value(), node, oldIncarnation);

@@ -305,8 +305,9 @@ public final class RollingRestart {
     }
 
     private List<String> missing(String node, ProgressWait wait) {
-        if (!(client.status(wait.requestTimeout(QUERY_TIMEOUT)) instanceof Outcome.Done<ClusterStatus> now)) {
-            return List.of("no agent is responding");
+        Outcome<ClusterStatus> polled = wait.status(client, QUERY_TIMEOUT);
+        if (!(polled instanceof Outcome.Done<ClusterStatus> now)) {
+            return List.of(polled.obstacle().orElseThrow());
         }
         wait.observe(now.value(), node);
         return UnmetConditions.of(now.value(), AwaitedState.parse("streaming=" + node));

@@ -51,7 +51,7 @@ public final class WaitCommand implements Callable<Integer> {
     private static final Set<Kind> NEED_PRIMARY = Set.of(Kind.HEALTHY, Kind.PRIMARY, Kind.EPOCH);
 
     private final Invocation invocation;
-    private Observation latest = new Observation(Optional.empty(), NO_RESPONSE, false);
+    private Observation latest = new Observation(Optional.empty(), List.of(ProgressWait.NO_STATUS_IN_TIME), false);
 
     @Spec
     private CommandSpec spec = CommandSpec.create();

@@ -159,4 +159,17 @@ class ReinitCommandTest {
 
         assertThat(run("reinit", "n2", "--yes", "--timeout=2").out()).startsWith("reinit of n2 has not finished");
     }
+
+    @Test
+    void a_request_that_the_timeout_cuts_short_keeps_the_last_state() {
+        agent.service().reinit(observer -> {
+            agent.service().status(first -> {
+                agent.service().status(unanswered -> {});
+                with(status("", NodeState.NODE_STATE_CLONING)).accept(first);
+            });
+            with(ReinitServerReply.newBuilder().setIncarnation(OLD).build()).accept(observer);
+        });
+
+        assertThat(run("reinit", "n2", "--yes", "--timeout=4").out()).contains("n2 is cloning");
+    }
 }

@@ -193,8 +193,9 @@ class WaitCommandTest {
                     .endpoints(dead.endpoint())
                     .run("wait", "--for", "quorum", "--timeout", "300ms");
 
-            assertThat(result.out()).matches("not quorum after 0\\.[0-9] s: no agent (is responding|responded: .*)\n");
-            assertThat(result.err()).contains(" s  no agent ");
+            assertThat(result.out())
+                    .matches("not quorum after 0\\.[0-9] s: (the timeout expired .*|no agent responded: .*)\n");
+            assertThat(result.err()).containsAnyOf(" s  no agent ", " s  the timeout expired ");
             assertThat(result.status()).isEqualTo(ExitCode.NOT_REACHED.number());
         }
     }
@@ -219,6 +220,19 @@ class WaitCommandTest {
 
             assertThat(result.status()).as(result.err()).isZero();
             assertThat(result.out()).contains("\"epoch\": 4");
+        }
+    }
+
+    @Test
+    void a_timeout_during_the_first_request_does_not_blame_the_agents() {
+        try (FakeAgent slow = new FakeAgent()) {
+            slow.service().status(observer -> {});
+
+            assertThat(new ClusterctlRunner()
+                            .endpoints(slow.endpoint())
+                            .run("wait", "--for=quorum", "--timeout=200ms")
+                            .out())
+                    .contains("the timeout expired before");
         }
     }
 }
