@@ -8,7 +8,20 @@ import picocli.CommandLine.TypeConversionException;
 public final class DurationConverter implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
-        return DurationParser.parse(text)
-                .orElseThrow(() -> new TypeConversionException("'" + text + "', expected " + DurationParser.EXPECTED));
+        return convert(text, DurationParser.MAX);
+    }
+
+    private static Duration convert(String text, Duration max) {
+        return DurationParser.parse(text, max)
+                .orElseThrow(() -> new TypeConversionException("'" + text + "', expected a duration from 100ms to "
+                        + max.toHours() + "h, in seconds or with the unit ms, s, min or h"));
+    }
+
+    /** Converts the value of {@code --timeout}. */
+    static final class Timeout implements ITypeConverter<Duration> {
+        @Override
+        public Duration convert(String text) {
+            return DurationConverter.convert(text, DurationParser.MAX_TIMEOUT);
+        }
     }
 }

@@ -9,16 +9,17 @@ import java.util.Optional;
  * without a unit means seconds.
  */
 final class DurationParser {
-    static final String EXPECTED = "a duration from 100ms to 1h, in seconds or with the unit ms, s, min or h";
+    static final Duration MAX = Duration.ofHours(1);
+    /** The limit of {@code --timeout}, which must cover the clone or the restore of a large database. */
+    static final Duration MAX_TIMEOUT = Duration.ofDays(7);
 
     private static final Duration MIN = Duration.ofMillis(100);
-    private static final Duration MAX = Duration.ofHours(1);
 
     private DurationParser() {}
 
-    /** Returns the duration, or empty if the text is not in the format {@link #EXPECTED}. */
-    static Optional<Duration> parse(String text) {
+    /** Returns the duration, or empty if the text is invalid or out of range. */
+    static Optional<Duration> parse(String text, Duration max) {
         return Durations.parseDefaultingToSeconds(text)
-                .filter(duration -> duration.compareTo(MIN) >= 0 && duration.compareTo(MAX) <= 0);
+                .filter(duration -> duration.compareTo(MIN) >= 0 && duration.compareTo(max) <= 0);
     }
 }

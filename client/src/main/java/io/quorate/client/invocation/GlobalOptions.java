@@ -58,9 +58,9 @@ public final class GlobalOptions {
             names = "--timeout",
             paramLabel = "TIME",
             scope = ScopeType.INHERIT,
-            converter = DurationConverter.class,
+            converter = DurationConverter.Timeout.class,
             description =
-                    "Give up after this time, including the time to find the agents. Specify seconds, or a unit as in 500ms or 2m. "
+                    "Give up after this time, including the time to find the agents. Specify seconds, or a unit as in 500ms, 2m or 12h. "
                             + "Default: 3s for queries, 10s for resume, 20s for reload, 120s for pause, 5min for stop and start, "
                             + "120s without progress for switchover, failover and each node of a restart, one day for reinit, "
                             + "60s for wait and for the primary after recover-quorum.")
@@ -93,7 +93,8 @@ public final class GlobalOptions {
                 return format.isPresent();
             }
             case "--timeout" -> {
-                timeout = DurationParser.parse(value).orElse(null);
+                timeout =
+                        DurationParser.parse(value, DurationParser.MAX_TIMEOUT).orElse(null);
                 return timeout != null;
             }
             case "--access" -> {

@@ -8,11 +8,19 @@ import io.quorate.client.Statuses;
 import io.quorate.client.cli.ClusterctlRunner;
 import io.quorate.common.RunningOperation;
 import io.quorate.common.status.OperationMessages;
+import io.quorate.proto.v1.CheckNodeReply;
+import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.ReleaseReply;
 import io.quorate.proto.v1.ReleaseRequest;
+import io.quorate.proto.v1.ScheduleEntry;
 import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class OperationsCommandTest {
     private static final RunningOperation DETACH =
@@ -79,5 +87,52 @@ class OperationsCommandTest {
 
         assertThat(run("operations", "cancel", "detach").out()).contains("was cancelled");
         assertThat(agent.service().commands()).singleElement().matches(each -> ((ReleaseRequest) each).getCancel());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"backup@n1, 1000, , 0", "backup@n1, 1000, disk full, 1", "backup@n1, 999, , 4", "dump@n1, 1000, , 4"})
+    void wait_reports_the_result_of_the_awaited_operation_only_on_request(
+            String id, long startedAtMs, @Nullable String failure, int exitCode) {
+        ClusterStatus.Builder idle = Statuses.healthy().setOperations(OperationMessages.toProto(List.of()));
+        idle.getMembersBuilder(0)
+                .getMemberBuilder()
+                .setApiAddress(agent.endpoint().toString());
+        idle.getMembersBuilder(0).getStatusBuilder().setOperations(idle.getOperations());
+        OperationResult.Builder result = OperationResult.newBuilder().setId(id).setStartedAtMs(startedAtMs);
+        Optional.ofNullable(failure).ifPresent(result::setFailure);
+        agent.service()
+                .check(with(CheckNodeReply.newBuilder()
+                        .setNode("n1")
+                        .addOperationResults(result)
+                        .build()))
+                .status(first -> {
+                    agent.service().status(with(idle.build()));
+                    with(idle.clone()
+                                    .setOperations(OperationMessages.toProto(List.of(backup("n1"))))
+                                    .build())
+                            .accept(first);
+                });
+
+        assertThat(run("operations", "wait", "backup@n1", "--exit-status", "--timeout=48h")
+                        .status())
+                .isEqualTo(exitCode);
+        assertThat(run("operations", "wait", "backup@n1").status()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "scheduled@3, succeeded, 0",
+        "scheduled@3, cancelled, 1",
+        "scheduled@4, succeeded, 4",
+        "scheduled, succeeded, 2"
+    })
+    void wait_reads_the_result_of_a_scheduled_operation_from_the_schedule(String id, String state, int exitCode) {
+        agent.service()
+                .status(with(Statuses.healthy()
+                        .setOperations(OperationMessages.toProto(List.of()))
+                        .addSchedule(ScheduleEntry.newBuilder().setId(3).setState(state))
+                        .build()));
+
+        assertThat(run("operations", "wait", id, "--exit-status").status()).isEqualTo(exitCode);
     }
 }

@@ -102,6 +102,9 @@ class RestoreIT {
             assertThat(backups.isRestoring()).isFalse();
             assertThat(incoming).doesNotExist();
             assertThat(cluster.run("clusterctl", "events").stdout()).contains("was cancelled by ");
+            assertThat(cluster.run("clusterctl", "operations", "wait", "restore@" + primary, "--exit-status")
+                            .stdout())
+                    .contains("failed: the restore", "was cancelled by ");
 
             CompletableFuture<ProgramRun> second = startBlockedRestore(cluster, backups, incoming);
             cluster.killPostmaster(primary);

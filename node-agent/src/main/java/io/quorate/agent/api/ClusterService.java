@@ -66,6 +66,7 @@ import io.quorate.proto.v1.LossExplanation;
 import io.quorate.proto.v1.MoveMemberReply;
 import io.quorate.proto.v1.MoveMemberRequest;
 import io.quorate.proto.v1.NodeExplanation;
+import io.quorate.proto.v1.OperationResult;
 import io.quorate.proto.v1.PauseReply;
 import io.quorate.proto.v1.PauseRequest;
 import io.quorate.proto.v1.PlanRecoveryReply;
@@ -415,7 +416,18 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
 
     @Override
     public void checkNode(CheckNodeRequest request, StreamObserver<CheckNodeReply> reply) {
-        GrpcResponses.send(reply, "CheckNode", checkCalls.check());
+        GrpcResponses.send(reply, "CheckNode", checkCalls.check().thenApply(this::withOperationResults));
+    }
+
+    private CheckNodeReply withOperationResults(CheckNodeReply figures) {
+        CheckNodeReply.Builder reply = figures.toBuilder();
+        for (RunningOperations.Result result : operations.results()) {
+            OperationResult.Builder entry = reply.addOperationResultsBuilder()
+                    .setId(result.operation().id())
+                    .setStartedAtMs(result.operation().startedAtMs());
+            result.failure().ifPresent(entry::setFailure);
+        }
+        return reply.build();
     }
 
     @Override

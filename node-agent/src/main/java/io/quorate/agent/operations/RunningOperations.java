@@ -16,8 +16,10 @@ import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -44,6 +46,7 @@ public final class RunningOperations implements AutoCloseable {
     private final Supplier<ClusterView> views;
     private final Journal journal;
     private final List<OperationHandle> entries = new CopyOnWriteArrayList<>();
+    private final Map<OperationKind, Result> results = new ConcurrentHashMap<>();
     /** Interrupting a thread can block on its file I/O, so the control loop leaves that to another thread. */
     private final ExecutorService canceller = Executors.newCachedThreadPool(DaemonThreads.named("operation-cancel"));
 
@@ -64,9 +67,33 @@ public final class RunningOperations implements AutoCloseable {
     public List<RunningOperation> list() {
         return entries.stream()
                 .map(OperationHandle::snapshot)
-                .filter(each ->
-                        !each.requestedBy().isEmpty() || !each.progress().isEmpty())
+                .filter(RunningOperations::isListed)
                 .toList();
+    }
+
+    private static boolean isListed(RunningOperation operation) {
+        return !operation.requestedBy().isEmpty() || !operation.progress().isEmpty();
+    }
+
+    /** The end of an operation, with the reason if it failed or was cancelled. */
+    public record Result(RunningOperation operation, Optional<String> failure) {}
+
+    /** Returns the last result of each kind. A kind that is running again is omitted, because its result is outdated. */
+    public List<Result> results() {
+        List<String> running = list().stream().map(RunningOperation::id).toList();
+        return results.values().stream()
+                .filter(result -> !running.contains(result.operation().id()))
+                .toList();
+    }
+
+    private void keepResult(OperationHandle entry, ActionResult<?> result) {
+        Optional<String> failure = result instanceof ActionResult.Failed<?> failed
+                ? Optional.of(entry.cancellation().orElse(failed.reason()))
+                : Optional.empty();
+        // Only the client knows the result of a rolling restart.
+        if (entry.kind != OperationKind.ROLLING_RESTART && (failure.isPresent() || isListed(entry.snapshot()))) {
+            results.put(entry.kind, new Result(entry.snapshot(), failure));
+        }
     }
 
     /** Returns this node's operations of one kind, oldest first. */
@@ -129,7 +156,9 @@ public final class RunningOperations implements AutoCloseable {
             if (bug != null) {
                 LOG.atError().setCause(bug).log("the {} failed with an unexpected exception", description);
             }
-            return end(entry, bug == null ? result : ActionResult.failed("internal error: " + bug));
+            ActionResult<T> outcome = bug == null ? result : ActionResult.failed("internal error: " + bug);
+            keepResult(entry, outcome);
+            return end(entry, outcome);
         });
     }
 

@@ -45,6 +45,27 @@ final class RunningOperationsTest {
     }
 
     @Test
+    void the_last_result_of_each_kind_is_kept_until_it_runs_again() throws Exception {
+        var backup = start(OperationKind.BACKUP);
+        assertThat(operations.cancel(OperationKind.BACKUP, "bob")).isEmpty();
+        String reason = failure(backup);
+        var idle = operations.run(
+                OperationKind.BACKUP, "scheduled backup", "", phase -> {}, Runnable::run, entry -> ActionResult.done());
+        assertThat(idle).isDone();
+        assertThat(operations.results())
+                .map(result -> result.failure().orElse("none"))
+                .containsExactly(reason);
+
+        var again = start(OperationKind.BACKUP);
+        assertThat(operations.results()).isEmpty();
+        end.countDown();
+        again.get(20, TimeUnit.SECONDS);
+        assertThat(operations.results())
+                .map(result -> result.failure().orElse("none"))
+                .containsExactly("none");
+    }
+
+    @Test
     void an_operation_is_listed_until_it_ends_and_its_result_is_recorded() throws Exception {
         var restore = start(OperationKind.RESTORE);
         assertThat(operations.list()).extracting(RunningOperation::id).containsExactly("restore@" + NODE_A);
