@@ -110,6 +110,11 @@ public final class RestoreCommand implements Callable<Integer> {
     private boolean isUndo;
 
     @Option(
+            names = "--redo",
+            description = "Reverse an --undo: return to the restored data. What was written since the undo is lost.")
+    private boolean isRedo;
+
+    @Option(
             names = "--cancel",
             description = "Cancel the restore that is in progress. This is possible until it stops PostgreSQL.")
     private boolean isCancel;
@@ -126,8 +131,8 @@ public final class RestoreCommand implements Callable<Integer> {
         if (isCancel) {
             return OperationsCancelCommand.forOption(invocation, spec, OperationKind.RESTORE, OperationKind.ROLLBACK);
         }
-        if (isUndo) {
-            return new RestoreUndo(invocation, spec, steps).run().number();
+        if (isUndo || isRedo) {
+            return new RestoreUndo(invocation, spec, steps, isRedo).run().number();
         }
         if (directory != null) {
             requireDirectoryOptions(directory);

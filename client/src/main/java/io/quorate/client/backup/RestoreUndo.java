@@ -27,7 +27,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 
-/** Runs {@code clusterctl restore --undo}, which returns the cluster to the data that a restore has retained. */
+/** Runs {@code clusterctl restore --undo} and {@code --redo}, which return the cluster to retained data. */
 final class RestoreUndo {
     private static final Duration STATUS = Duration.ofSeconds(10);
     private static final Duration CHECK = Duration.ofMinutes(5);
@@ -36,13 +36,17 @@ final class RestoreUndo {
     /**
      * The options that can be combined with {@code --undo}. Every other option of the command selects what to restore.
      */
-    private static final Set<String> COMPATIBLE = Set.of("--undo", "--dry-run", "--yes");
+    private static final Set<String> COMPATIBLE = Set.of("--dry-run", "--yes");
 
     private final Invocation invocation;
     private final CommandSpec spec;
     private final ConfirmationOptions steps;
+    private final boolean isRedo;
+    private final String verb;
 
-    RestoreUndo(Invocation invocation, CommandSpec spec, ConfirmationOptions steps) {
+    RestoreUndo(Invocation invocation, CommandSpec spec, ConfirmationOptions steps, boolean isRedo) {
+        this.isRedo = isRedo;
+        this.verb = isRedo ? "redo" : "undo";
         this.invocation = invocation;
         this.spec = spec;
         this.steps = steps;
@@ -50,11 +54,14 @@ final class RestoreUndo {
 
     ExitCode run() {
         for (OptionSpec option : spec.commandLine().getParseResult().matchedOptions()) {
-            if (!option.inherited() && !COMPATIBLE.contains(option.longestName())) {
+            if (!option.inherited()
+                    && !option.longestName().equals("--" + verb)
+                    && !COMPATIBLE.contains(option.longestName())) {
                 throw new ParameterException(
                         spec.commandLine(),
-                        "--undo cannot be combined with " + option.longestName()
-                                + ": it returns to the data that the last restore replaced");
+                        "--" + verb + " cannot be combined with " + option.longestName()
+                                + ": it returns to the data that the last " + (isRedo ? "undo" : "restore")
+                                + " replaced");
             }
         }
         boolean mustAsk = Confirmation.isNeeded(invocation, spec.commandLine(), steps);
@@ -68,16 +75,15 @@ final class RestoreUndo {
 
     private Outcome<UpgradeProgress> check(ClusterClient client, ClusterStatus status) {
         if (status.getPrimary().isEmpty()) {
-            return new Outcome.Refused<>(
-                    SourceStatus.whyNoPrimary(status, "the restore cannot be undone: there is no primary"));
+            return new Outcome.Refused<>(SourceStatus.whyNoPrimary(
+                    status, "the restore cannot be " + RestoreUndoText.result(isRedo) + ": there is no primary"));
         }
         Outcome<UpgradeProgress> answer =
                 client.upgrade(status, request().setDryRun(true).build(), progress -> {}, invocation.atLeast(CHECK));
         if (answer instanceof Outcome.Invalid<UpgradeProgress> invalid) {
             // An older agent ignores the undo field, and then rejects the request as empty.
-            return new Outcome.Refused<>(
-                    "the agent of " + status.getPrimary() + " does not support --undo (it responded: "
-                            + invalid.reason() + "). Install the current version of Quorate on that node");
+            return new Outcome.Refused<>("the agent of " + status.getPrimary() + " does not support --" + verb
+                    + " (it responded: " + invalid.reason() + "). Install the current version of Quorate on that node");
         }
         if (answer.refusalCode().equals(Optional.of(RefusalCode.RETAINED_DATA_ELSEWHERE))) {
             // Advise the switchover only if no standby knows that it would be in vain.
@@ -101,25 +107,27 @@ final class RestoreUndo {
 
     private ExitCode confirm(ClusterClient client, ClusterStatus status, UpgradeProgress checked, boolean mustAsk) {
         RetainedData data = checked.getReturnsTo();
-        RestoreUndoText text = new RestoreUndoText(status.getPrimary(), data, TimeOfDay.clock(true));
+        RestoreUndoText text = new RestoreUndoText(status.getPrimary(), data, isRedo, TimeOfDay.clock(true));
         String consequences =
                 new RetainedText(status.getPrimary(), data, TimeOfDay.clock(true)).consequences() + warnings(checked);
         if (steps.isDryRun()) {
             invocation.result(
                     () -> text.undoJson(true, checked.getWarningsList(), 0),
-                    () -> "the restore can be undone (nothing was changed)\n" + consequences);
+                    () -> "the restore can be " + RestoreUndoText.result(isRedo) + " (nothing was changed)\n"
+                            + consequences);
             return ExitCode.OK;
         }
         if (!mustAsk) {
             consequences.lines().forEach(invocation::progress);
         } else if (!Confirmation.isGiven(
-                invocation, consequences + "Undo the restore of cluster " + status.getCluster() + "?")) {
+                invocation,
+                consequences + (isRedo ? "Redo" : "Undo") + " the restore of cluster " + status.getCluster() + "?")) {
             return ExitCode.REFUSED;
         }
         // Name the expected data, because another restore may finish while the confirmation prompt is open.
         UpgradeServerRequest request =
                 request().setExpectedSystem(data.getSystemIdentifier()).build();
-        invocation.continuesIfInterrupted("undo", "clusterctl restore --cancel");
+        invocation.continuesIfInterrupted(verb, "clusterctl restore --cancel");
         Timeouts since = Timeouts.of(invocation.timeout(UNDO_TIMEOUT));
         Outcome<UpgradeProgress> outcome = invocation
                 .progressWait(UNDO_TIMEOUT)
@@ -142,16 +150,17 @@ final class RestoreUndo {
                 .collect(Collectors.joining());
     }
 
-    private static UpgradeServerRequest.Builder request() {
+    private UpgradeServerRequest.Builder request() {
         return UpgradeServerRequest.newBuilder()
-                .setUndoRestore(true)
+                .setUndoRestore(!isRedo)
+                .setRedoRestore(isRedo)
                 .setShowsWarnings(true)
                 .setRequestedBy(Requester.name());
     }
 
     private void print(UpgradeProgress progress, Timeouts since) {
         if (!progress.getFinished()) {
-            invocation.progress(ProgressLine.of(since.elapsed().toMillis(), "undo", progress.getPhase()));
+            invocation.progress(ProgressLine.of(since.elapsed().toMillis(), verb, progress.getPhase()));
         }
     }
 }

@@ -98,4 +98,14 @@ class RestoreUndoTest {
         assertThat(result.err()).contains("the agent of n1 does not support --undo");
         assertThat(primary.service().commands()).hasSize(1);
     }
+
+    @Test
+    void a_redo_sends_no_field_that_an_earlier_agent_would_act_on() {
+        assertThat(run("restore", "--redo", "--undo", "--yes").err()).contains("--redo cannot be combined with --undo");
+        assertThat(run("restore", "--redo", "--yes").out()).contains("redone");
+        assertThat(primary.service().commands())
+                .map(UpgradeServerRequest.class::cast)
+                .hasSize(2)
+                .allMatch(sent -> sent.getRedoRestore() && !sent.getUndoRestore() && !sent.getBack());
+    }
 }

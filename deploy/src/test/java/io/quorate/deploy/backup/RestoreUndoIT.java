@@ -99,6 +99,8 @@ class RestoreUndoIT {
                     List.of("--to=" + second, "1 2"),
                     List.of("--undo", "1"),
                     List.of("--undo", "1 2 3"),
+                    List.of("--redo", "1"),
+                    List.of("--undo", "1 2 3"),
                     List.of("--to=" + second, "1 2"),
                     List.of("--undo", "1 2 3"))) {
                 assertRestores(cluster, step.get(0));

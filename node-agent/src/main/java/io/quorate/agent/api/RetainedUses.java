@@ -32,6 +32,8 @@ final class RetainedUses {
                             .isPresent();
             if (!isUpgrade && ReturnTarget.ofUndo(history).equals(replacement)) {
                 uses.add("restore --undo");
+            } else if (ReturnTarget.ofRedo(history).equals(replacement)) {
+                uses.add("restore --redo");
             } else if (replacement.get().equals(history.get(history.size() - 1))) {
                 uses.add("upgrade-server --back");
             } else if (!isUpgrade) {

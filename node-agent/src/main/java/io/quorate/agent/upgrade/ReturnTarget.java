@@ -27,9 +27,31 @@ public final class ReturnTarget {
                 .filter(each -> each.before() == present || each.after() == present)
                 .findFirst()
                 .filter(first -> first.after() == present)
-                // That data may have been in use again since, and then retained by another node.
-                .flatMap(origin -> history.stream()
-                        .filter(each -> each.before() == origin.before())
-                        .reduce((earlier, later) -> later));
+                .flatMap(origin -> lastRetention(history, origin.before()));
+    }
+
+    /**
+     * Returns the replacement that retained the data which the last undo to the current data left behind.
+     *
+     * @return empty if no undo has led to the current data; a return to an earlier major version does not count
+     */
+    public static Optional<DatabaseReplacement> ofRedo(List<DatabaseReplacement> history) {
+        for (int i = history.size() - 1; i > 0; i--) {
+            DatabaseReplacement step = history.get(i);
+            boolean isUndo = ofUndo(history.subList(0, i))
+                    .filter(target -> target.before() == step.after())
+                    .isPresent();
+            if (isUndo && step.after() == history.get(history.size() - 1).after()) {
+                return step.majorVersion() < history.get(i - 1).majorVersion()
+                        ? Optional.empty()
+                        : lastRetention(history, step.before());
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Finds where the data is now. It may have been in use again, and then retained by another node. */
+    private static Optional<DatabaseReplacement> lastRetention(List<DatabaseReplacement> history, long system) {
+        return history.stream().filter(each -> each.before() == system).reduce((earlier, later) -> later);
     }
 }

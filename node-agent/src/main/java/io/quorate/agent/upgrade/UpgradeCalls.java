@@ -212,6 +212,15 @@ public final class UpgradeCalls {
     }
 
     private Replacement order(UpgradeServerRequest request, ClusterView view) {
+        if (request.getRedoRestore()
+                && (request.getBack()
+                        || request.getUndoRestore()
+                        || request.getRelease() != 0
+                        || request.getReleaseKeepingStandbys() != 0
+                        || !request.getRestore().isEmpty()
+                        || !request.getDirectory().isEmpty())) {
+            throw Refusals.invalid("redo_restore cannot be combined with another target");
+        }
         if (!request.getDirectory().isEmpty()) {
             return fromDirectory(request);
         }
@@ -227,7 +236,7 @@ public final class UpgradeCalls {
         if (!request.getRestore().isEmpty()) {
             return restore(request, view);
         }
-        if (request.getBack() || request.getUndoRestore()) {
+        if (request.getBack() || request.getUndoRestore() || request.getRedoRestore()) {
             return toRetained(request, view);
         }
         if (request.getRelease() < 1) {
@@ -237,8 +246,14 @@ public final class UpgradeCalls {
         return new Replacement.Upgrade(request.getRelease(), request.getLink(), false, request.getShowsWarnings());
     }
 
-    private Replacement toRetained(UpgradeServerRequest request, ClusterView view) {
-        DatabaseReplacement replacement = request.getUndoRestore()
+    private static DatabaseReplacement returnTarget(UpgradeServerRequest request, ClusterView view) {
+        if (request.getRedoRestore()) {
+            return ReturnTarget.ofRedo(view.state().replacements())
+                    .orElseThrow(
+                            () -> Refusals.refused(
+                                    "there is no restore to redo: see 'clusterctl retained list' for the data that the cluster can return to"));
+        }
+        return request.getUndoRestore()
                 ? ReturnTarget.ofUndo(view.state().replacements())
                         .orElseThrow(() -> Refusals.refused("there is no restore to undo: "
                                 + (view.state().replacements().isEmpty()
@@ -248,6 +263,10 @@ public final class UpgradeCalls {
                         .lastReplacement()
                         .orElseThrow(() -> Refusals.refused(
                                 "there is no upgrade to roll back: this cluster has not been upgraded"));
+    }
+
+    private Replacement toRetained(UpgradeServerRequest request, ClusterView view) {
+        DatabaseReplacement replacement = returnTarget(request, view);
         if (request.getExpectedSystem() != 0 && request.getExpectedSystem() != replacement.before()) {
             throw Refusals.refused("the cluster's data was replaced after the check: run the command again");
         }

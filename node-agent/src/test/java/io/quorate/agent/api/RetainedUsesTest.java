@@ -50,6 +50,8 @@ class RetainedUsesTest {
     @Test
     void the_data_that_an_undo_replaced_can_be_returned_to() {
         assertThat(uses(2, Reason.REPLACEMENT, replaced(1, 2, 15), replaced(2, 1, 15)))
+                .containsExactly("restore --redo");
+        assertThat(uses(2, Reason.REPLACEMENT, replaced(1, 2, 17), replaced(2, 1, 15)))
                 .containsExactly("upgrade-server --back");
     }
 
