@@ -504,7 +504,7 @@ public final class ClusterClient implements AutoCloseable {
                     if (!reply.getSupportsOptions()) {
                         return new Outcome.Invalid<>(
                                 "the agent of " + node
-                                        + " does not support --from, --max-rate and --in-place: upgrade it, or omit these options");
+                                        + " does not support --from, --max-rate and --delta: upgrade it, or omit these options");
                     }
                     if (request.getDiscardOldData() && !reply.getSupportsDiscard()) {
                         return new Outcome.Invalid<>(

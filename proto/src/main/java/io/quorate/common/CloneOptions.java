@@ -33,11 +33,11 @@ public record CloneOptions(String from, String maxRate, boolean isInPlace, boole
             long unused = bytesPerSecond(maxRate);
         }
         if (isInPlace && !from.isEmpty() && !from.equals(BACKUP)) {
-            throw new IllegalArgumentException(
-                    "invalid value \"" + from + "\" for --from: expected backup, because --in-place restores a backup");
+            throw new IllegalArgumentException("invalid value \"" + from
+                    + "\" for --from: expected backup, because --delta (--in-place) restores a backup");
         }
         if (isInPlace && discardsOldData) {
-            throw new IllegalArgumentException("--in-place and --discard-old-data cannot be combined");
+            throw new IllegalArgumentException("--delta (--in-place) and --discard-old-data cannot be combined");
         }
         from = isInPlace ? BACKUP : from;
     }

@@ -56,7 +56,7 @@ final class PolicySetCommand implements Callable<Integer> {
     private List<String> assignments = new ArrayList<>();
 
     @Option(
-            names = "--let-writes-wait",
+            names = {"--few-standbys", "--let-writes-wait"},
             description = "Use durability strict even if commits must wait for more standbys.")
     private boolean mayWritesWait;
 

@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
         footer = {
             "  clusterctl reinit n3",
             "  clusterctl reinit n3 --from n2 --max-rate 100MB",
-            "  clusterctl reinit n3 --in-place"
+            "  clusterctl reinit n3 --delta"
         })
 public final class ReinitCommand implements Callable<Integer> {
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(10);
@@ -59,7 +59,7 @@ public final class ReinitCommand implements Callable<Integer> {
     private String node = "";
 
     @Option(
-            names = "--last-copy",
+            names = {"--few-standbys", "--last-copy"},
             description = "Proceed even if the primary holds the only copy until the clone finishes.")
     private boolean mayBeLastCopy;
 
@@ -67,7 +67,7 @@ public final class ReinitCommand implements Callable<Integer> {
     private final SourceOptions source = new SourceOptions();
 
     @Option(
-            names = "--in-place",
+            names = {"--delta", "--in-place"},
             description =
                     "Overwrite the data with a delta restore of a backup, which copies only the files that differ. The old data is not retained.")
     private boolean isInPlace;

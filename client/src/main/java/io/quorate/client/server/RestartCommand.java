@@ -74,7 +74,7 @@ public final class RestartCommand implements Callable<Integer> {
     private boolean isInPlace;
 
     @Option(
-            names = "--let-writes-wait",
+            names = {"--few-standbys", "--let-writes-wait"},
             description = "Restart a standby even if commits must wait for it, as in a two-node cluster.")
     private boolean mayWritesWait;
 

@@ -63,9 +63,12 @@ public final class SettingsChange {
 
         @Option(
                 names = {"-y", "--yes"},
-                description =
-                        "Do not prompt before a slot is dropped, backups end or archive_command is replaced. Without a terminal, the command only warns.")
+                description = "Do not prompt before a slot is dropped, backups end or archive_command is replaced.")
         boolean isConfirmed;
+
+        public boolean mayAsk() {
+            return !isConfirmed && !isDryRun;
+        }
 
         public boolean isDryRun() {
             return isDryRun;
@@ -108,7 +111,7 @@ public final class SettingsChange {
         List<String> warnings = SettingsLosses.between(before, draft).stream()
                 .map(loss -> "this change " + loss)
                 .toList();
-        if (!Confirmation.acceptsWarnings(invocation, warnings, !options.isConfirmed && !options.isDryRun)) {
+        if (!Confirmation.acceptsWarnings(invocation, warnings, options.mayAsk())) {
             return ExitCode.REFUSED;
         }
         BackupLocation location = BackupLocation.of(draft.parameters());

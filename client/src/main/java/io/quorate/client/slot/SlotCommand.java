@@ -14,7 +14,10 @@ import picocli.CommandLine.Command;
 @Command(
         name = "slot",
         sortOptions = false,
-        description = {"List and protect replication slots.", "A protected slot survives a switchover or a failover."},
+        description = {
+            "List, create, protect and drop replication slots.",
+            "A protected slot survives a switchover or a failover."
+        },
         synopsisSubcommandLabel = "COMMAND",
         footer = {"  clusterctl slot list", "  clusterctl slot protect orders_sub"})
 public final class SlotCommand extends ParentCommand {
@@ -22,7 +25,11 @@ public final class SlotCommand extends ParentCommand {
 
     @Override
     public List<Callable<Integer>> subcommands(Invocation invocation) {
-        return List.of(new SlotListCommand(invocation), new SlotProtectCommand(invocation));
+        return List.of(
+                new SlotListCommand(invocation),
+                new SlotCreateCommand(invocation),
+                new SlotProtectCommand(invocation),
+                new SlotDropCommand(invocation));
     }
 
     /** Returns the status if it shows the slots, which needs a primary whose agent reports them. */

@@ -56,7 +56,7 @@ final class SlotProtectCommand implements Callable<Integer> {
     private String name = "";
 
     @Option(
-            names = "--let-writes-wait",
+            names = {"--few-standbys", "--let-writes-wait"},
             description = "Restart a standby even if commits must wait for it, as in a two-node cluster.")
     private boolean mayWritesWait;
 

@@ -86,8 +86,8 @@ class PolicyIT {
             cluster.await("the standby is missed", TIMEOUT, status -> !status.isStreaming(standby));
             assertThat(cluster.run("clusterctl", "policy", "set", "durability=strict")
                             .stderr())
-                    .contains("--let-writes-wait");
-            set(cluster, "durability=strict --let-writes-wait");
+                    .contains("--few-standbys");
+            set(cluster, "durability=strict --few-standbys");
             cluster.awaitThat(
                     "a commit waits",
                     TIMEOUT,

@@ -38,7 +38,7 @@ class PauseIT {
                     "the status names the restart",
                     Incident.STREAMS,
                     () -> cluster.run("clusterctl", "status").stdout().contains("clusterctl restart " + standby));
-            cluster.succeed("clusterctl", "restart", standby, "--yes", "--let-writes-wait");
+            cluster.succeed("clusterctl", "restart", standby, "--yes", "--few-standbys");
             cluster.awaitHealthy(Incident.STREAMS);
             cluster.succeed("clusterctl", "restart", "--yes");
 

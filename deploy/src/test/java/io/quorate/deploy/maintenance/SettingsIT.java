@@ -155,8 +155,7 @@ class SettingsIT {
 
     /** Adds a logical slot. Each standby has a copy of it after its next restart. */
     private static void addSlot(LocalCluster cluster) {
-        cluster.succeed(
-                "clusterctl", "--timeout=60", "settings", "set", "--add-slot", "changes:postgres:test_decoding");
+        cluster.succeed("clusterctl", "--timeout=60", "slot", "create", "changes:postgres:test_decoding");
         cluster.awaitThat(
                 "each standby has a copy of the slot, or one that is pending a restart",
                 LocalCluster.STARTUP_TIMEOUT,

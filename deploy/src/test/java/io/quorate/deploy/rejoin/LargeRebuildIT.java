@@ -66,7 +66,7 @@ class LargeRebuildIT {
 
         resumeHalfway(node);
         changeOnePercent(node);
-        cluster.succeed("clusterctl", "reinit", standbys.get(1), "--yes", "--in-place");
+        cluster.succeed("clusterctl", "reinit", standbys.get(1), "--yes", "--delta");
         double unused = copiedShare(standbys.get(1), "tables written by WAL replay");
 
         CompletableFuture<ProgramRun> clone = CompletableFuture.supplyAsync(() ->

@@ -86,7 +86,7 @@ class RejoinRelationsIT {
         assertThat(status.json().path("problems").findValuesAsText("severity")).contains("critical");
         ProgramRun check = cluster.run("clusterctl", "check", "role", "primary");
         assertThat(check.stdout()).contains("CRITICAL", file, "clusterctl reinit");
-        cluster.succeed("clusterctl", "reinit", old, "--yes", "--last-copy");
+        cluster.succeed("clusterctl", "reinit", old, "--yes", "--few-standbys");
         cluster.awaitHealthy(STEP);
         assertThat(cluster.node(old).resolve("state/postgres/damage.txt"))
                 .content()

@@ -180,7 +180,7 @@ class StandbyClusterIT {
         assertThat(standby.logged("n1", CLONE)).isOne();
         assertThat(standby.logged("n1", "the catch-up from the WAL archive")).isPositive();
 
-        active.succeed("settings set --add-slot standby_east");
+        active.succeed("slot create standby_east");
         String slot = "SELECT count(*) FROM pg_replication_slots WHERE slot_name = 'standby_east'";
         hosts.awaitThat(
                 "the slot exists", Incident.STREAMS, () -> sql(active, slot).equals("1"));

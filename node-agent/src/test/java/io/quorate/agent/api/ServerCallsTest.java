@@ -108,7 +108,7 @@ final class ServerCallsTest {
         agent.setCluster(healthy().sync(waitingFor(2, B, C)));
         assertThat(refusal(RESTART))
                 .isEqualTo("writes would block while node-b restarts: each commit needs 2 of node-b, node-c, and the"
-                        + " only others that are streaming are node-c (use --let-writes-wait to restart anyway)");
+                        + " only others that are streaming are node-c (use --few-standbys to restart anyway)");
         agent.setCluster(healthy().sync(waitingFor(1, B, C)).silent(C));
         agent.setCluster(healthy().sync(waitingFor(1, B)));
         assertThat(refusal(RESTART)).contains("none of the others is streaming");
@@ -179,7 +179,7 @@ final class ServerCallsTest {
         agent.setCluster(healthy().sync(waitingFor(1, B)).without(C));
         assertThat(refusalToReinit(false))
                 .isEqualTo("the primary would have the only copy of the data until node-b is rebuilt:"
-                        + " use --last-copy to proceed anyway");
+                        + " use --few-standbys to proceed anyway");
         agent.setCluster(healthy()
                 .sync(waitingFor(1, B, C))
                 .reports(StatusBuilder.standby("node-c", "node-a").leavesSync()));

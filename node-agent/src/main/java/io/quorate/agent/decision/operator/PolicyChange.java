@@ -32,7 +32,7 @@ public record PolicyChange(ClusterView view, ClusterSettings next, boolean mayWr
                     "with durability strict, the cluster has enough members that can be synchronous standbys",
                     PolicyChange::missingMembers))
             .then(Condition.single(
-                    "with durability strict, enough standbys have caught up, unless --let-writes-wait is given",
+                    "with durability strict, enough standbys have caught up, unless --few-standbys is given",
                     PolicyChange::missingStandbys))
             .and(new Condition<>(
                     "a new lease timing leaves enough time for the guard of every data node", PolicyChange::slowGuards))
@@ -154,7 +154,7 @@ public record PolicyChange(ClusterView view, ClusterSettings next, boolean mayWr
                         && !view.state().isFollowing()
                         && readyStandbys() < next.requiredStandbys(),
                 standbyShortage()
-                        + ", so durability strict would block all commits: repair the standbys, or add --let-writes-wait");
+                        + ", so durability strict would block all commits: repair the standbys, or add --few-standbys");
     }
 
     private String standbyShortage() {

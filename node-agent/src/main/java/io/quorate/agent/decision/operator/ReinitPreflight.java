@@ -38,14 +38,14 @@ public final class ReinitPreflight {
                                     + " may still be needed")));
 
     private static final Conditions<TargetServer> COPIES = Conditions.<TargetServer>of(Condition.single(
-                    "with `strict` durability, enough other standbys remain to acknowledge writes (override: `--last-copy`)",
+                    "with `strict` durability, enough other standbys remain to acknowledge writes (override: `--few-standbys`)",
                     ReinitPreflight::writes))
             .then(Condition.single(
-                    "if this standby has a current copy of the data, another standby has one too (override: `--last-copy`)",
+                    "if this standby has a current copy of the data, another standby has one too (override: `--few-standbys`)",
                     server -> when(
                             others(server).isEmpty() && server.view().streamsFromPrimary(server.node()),
                             "the primary would have the only copy of the data until " + server.node() + " is rebuilt"
-                                    + describeOthers(server) + ": use --last-copy to proceed anyway")));
+                                    + describeOthers(server) + ": use --few-standbys to proceed anyway")));
 
     static final List<Conditions<?>> CONDITIONS = List.of(DATA, COPIES);
 
@@ -86,7 +86,7 @@ public final class ReinitPreflight {
                                                 .toList())
                                 < needed,
                 "writes would block until " + server.node()
-                        + " is rebuilt (durability strict): use --last-copy to proceed anyway");
+                        + " is rebuilt (durability strict): use --few-standbys to proceed anyway");
     }
 
     private static List<Member> others(TargetServer server) {

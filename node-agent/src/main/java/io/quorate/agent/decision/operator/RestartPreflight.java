@@ -36,7 +36,7 @@ public final class RestartPreflight {
                                             + server.node())));
 
     private static final Conditions<TargetServer> WRITES = Conditions.of(Condition.single(
-            "commits can proceed without this standby (unless `--let-writes-wait` is given)",
+            "commits can proceed without this standby (unless `--few-standbys` is given)",
             RestartPreflight::blockedWritesRefusal));
 
     static final List<Conditions<?>> CONDITIONS = List.of(STANDBY, WRITES);
@@ -91,6 +91,6 @@ public final class RestartPreflight {
                         + (others.isEmpty()
                                 ? "none of the others is streaming"
                                 : "the only others that are streaming are " + Wording.list(others))
-                        + " (use --let-writes-wait to restart anyway)");
+                        + " (use --few-standbys to restart anyway)");
     }
 }

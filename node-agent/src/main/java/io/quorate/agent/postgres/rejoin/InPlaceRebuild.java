@@ -135,7 +135,7 @@ final class InPlaceRebuild {
 
     private static OperationNotStarted refusal(String reason) {
         return new OperationNotStarted(
-                "cannot rebuild in place: " + reason + "; 'clusterctl reinit' without --in-place makes a new copy");
+                "cannot rebuild in place: " + reason + "; 'clusterctl reinit' without --delta makes a new copy");
     }
 
     /** Saves the divergent and the unarchived WAL, because pgBackRest empties pg_wal. */

@@ -92,7 +92,7 @@ class PolicyChangeTest {
         TestCluster alone = healthy().silent(B).silent(C);
         PolicyChange strict = change(alone, "durability=quorum", "durability=strict");
 
-        assertThat(strict.refusals()).singleElement().asString().contains("--let-writes-wait");
+        assertThat(strict.refusals()).singleElement().asString().contains("--few-standbys");
         assertThat(new PolicyChange(strict.view(), strict.next(), true).refusals())
                 .isEmpty();
         assertThat(new PolicyChange(strict.view(), policy("durability=strict acknowledgements=3"), true).refusals())
