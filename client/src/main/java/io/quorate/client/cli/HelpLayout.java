@@ -7,7 +7,10 @@ import java.util.function.UnaryOperator;
 import picocli.CommandLine;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.Help.Column;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
+import picocli.CommandLine.ParseResult;
 
 /** Arranges the output of {@code --help}: commands are grouped by purpose, and examples precede the exit codes. */
 final class HelpLayout {
@@ -33,6 +36,21 @@ final class HelpLayout {
         usage.sectionKeys(sections).footerHeading("%nExamples:%n");
         for (CommandLine subcommand : command.getSubcommands().values()) {
             showExamples(subcommand);
+        }
+    }
+
+    /** Replaces the global options with a reference to the program's help, if a subcommand's help is about to be shown. */
+    static void omitGlobalText(ParseResult parsed) {
+        for (CommandLine command : parsed.asCommandLineList()) {
+            if (command.getParent() != null && command.isUsageHelpRequested()) {
+                CommandSpec model = command.getCommandSpec();
+                List.copyOf(model.options()).stream()
+                        .filter(OptionSpec::inherited)
+                        .forEach(model::remove);
+                model.usageMessage()
+                        .exitCodeListHeading(
+                                "%nSee 'clusterctl --help' for confirmations, exit codes and the global options:%n--output, --endpoints, --access, --instance and --timeout.%n");
+            }
         }
     }
 

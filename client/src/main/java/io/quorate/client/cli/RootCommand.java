@@ -6,6 +6,7 @@ import io.quorate.client.invocation.GlobalOptions;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.Shell;
 import io.quorate.client.invocation.UsageException;
+import io.quorate.client.operations.OperationsCommand;
 import io.quorate.common.SecretMask;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -15,15 +16,21 @@ import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
+import picocli.CommandLine.UnmatchedArgumentException;
 
 /** The root command for picocli, which assembles the subcommands and runs the requested one. */
 @Command(
         name = "clusterctl",
-        description = "Monitor and manage a Quorate cluster through its agents.",
+        description = {
+            "Monitor and manage a Quorate cluster through its agents.",
+            "A command asks before it stops PostgreSQL, discards data, revokes access, or weakens the policy or the backups. --yes confirms, and every command accepts it. Without a terminal or --yes, the command is refused, except that settings, backup and 'slot protect' only warn.",
+            "Where a mistake would leave two primaries, --yes is not enough: declare-down, recover-quorum and 'standby-cluster promote' take --confirm NAME."
+        },
         synopsisSubcommandLabel = "COMMAND",
         versionProvider = RootCommand.OwnVersion.class,
         sortOptions = false,
@@ -84,10 +91,15 @@ final class RootCommand implements Callable<Integer> {
         HelpLayout.groupCommands(commandLine, CommandSet.GROUPS, name -> CommandSet.summary(name, invocation));
         HelpLayout.showExamples(commandLine);
         describeExitCodes(commandLine);
-        commandLine.getSubcommands().values().forEach(RootCommand::describeExitCodes);
+        commandLine.getSubcommands().values().forEach(RootCommand::acceptYes);
         return commandLine
                 .setExecutionStrategy(parsed -> {
                     try {
+                        if (Equivalents.ofCommand(parsed.unmatched()).isPresent()) {
+                            // With --help, picocli tolerates an unknown command.
+                            throw new UnmatchedArgumentException(commandLine, parsed.unmatched());
+                        }
+                        HelpLayout.omitGlobalText(parsed);
                         return new CommandLine.RunLast().execute(parsed);
                     } finally {
                         invocation.finish();
@@ -103,6 +115,16 @@ final class RootCommand implements Callable<Integer> {
                         : ClusterctlMain.reportInternalError(shell, failure));
     }
 
+    /** Adds a hidden {@code --yes} without effect to the commands that never ask, so that a script can always pass it. */
+    private static void acceptYes(CommandLine command) {
+        CommandSpec model = command.getCommandSpec();
+        if (model.findOption("--yes") == null
+                && (model.subcommands().isEmpty() || model.userObject() instanceof OperationsCommand)) {
+            model.addOption(OptionSpec.builder("-y", "--yes").hidden(true).build());
+        }
+        command.getSubcommands().values().forEach(RootCommand::acceptYes);
+    }
+
     private static String[] args(ParseResult typed) {
         return typed.originalArgs().toArray(String[]::new);
     }
@@ -114,7 +136,12 @@ final class RootCommand implements Callable<Integer> {
     }
 
     private static int reportUsageError(Shell shell, ParameterException error, String... typed) {
-        shell.err().println("clusterctl: " + SecretMask.text(String.valueOf(error.getMessage())));
+        String message = Equivalents.ofCommand(List.of(typed))
+                .filter(found -> error instanceof UnmatchedArgumentException)
+                .orElse(String.valueOf(error.getMessage()));
+        shell.err().println("clusterctl: " + SecretMask.text(message));
+        Equivalents.ofArguments(error.getCommandLine())
+                .forEach(hint -> shell.err().println("hint: " + hint));
         shell.err().println("Try '" + error.getCommandLine().getCommandSpec().qualifiedName() + " --help'.");
         return CheckCommand.reportUsageError(shell, error, typed).orElse(ExitCode.USAGE.number());
     }

@@ -65,6 +65,12 @@ public final class RecoverQuorumCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        if (confirmed == null && spec.commandLine().getParseResult().hasMatchedOption("--yes")) {
+            // A script would mistake the exit code of the plan for a recovery.
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--yes is not enough: add --confirm with the name of the cluster, or omit --yes to see the plan");
+        }
         Duration timeout = invocation.timeout(STATUS_TIMEOUT);
         try (ClusterClient client = invocation.connect()) {
             return invocation

@@ -8,6 +8,7 @@ import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.NodeNameConverter;
 import io.quorate.client.invocation.Requester;
+import io.quorate.client.invocation.UsageException;
 import io.quorate.common.status.WriteAvailability;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.PromoteClusterRequest;
@@ -47,6 +48,12 @@ final class PromoteCommand implements Callable<Integer> {
     private boolean isConfirmed;
 
     @Option(
+            names = "--confirm",
+            paramLabel = "CLUSTER",
+            description = "Name of this cluster, to confirm the same as --source-is-off.")
+    private @Nullable String confirmedCluster;
+
+    @Option(
             names = "--ignore-unknown-role",
             description =
                     "Continue although a source host answers with an error, or still receives WAL. Make sure first that the source has no primary.")
@@ -82,7 +89,19 @@ final class PromoteCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (ClusterClient client = invocation.connect()) {
-            return promote(new RoleChangeRunner(invocation, client), isConfirmed)
+            RoleChangeRunner runner = new RoleChangeRunner(invocation, client);
+            if (confirmedCluster == null) {
+                return promote(runner, isConfirmed).number();
+            }
+            return invocation
+                    .report(invocation.statusFirst(client, RoleChangeRunner.PATIENCE), status -> {
+                        if (!status.getCluster().equals(confirmedCluster)) {
+                            throw new UsageException("invalid value \"" + confirmedCluster
+                                    + "\" for --confirm: expected the name of the cluster, '" + status.getCluster()
+                                    + "'");
+                        }
+                        return promote(runner, true);
+                    })
                     .number();
         }
     }

@@ -3,6 +3,7 @@ package io.quorate.client.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.client.invocation.ExitCode;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,6 +47,14 @@ class UsageTest {
                 usageError("member remove N4", "'N4', expected a node name"),
                 usageError("settings", "command is missing: expected one of show, set, edit, restore, diff, history"),
                 usageError("settings set", "no change specified: expected NAME=VALUE"),
+                usageError("status --timeout 169h", "from 100ms to 168h"),
+                usageError("-c patroni.yml list demo", "is a patronictl command: use 'clusterctl status'"),
+                usageError("edit-config --help", "clusterctl settings edit"),
+                usageError("flush demo restart", "clusterctl schedule cancel"),
+                usageError("switchover --candidate=n2 --force", "--to instead of --candidate", "--yes instead"),
+                usageError("failover --candidate n2", "--to instead of --candidate"),
+                usageError("member list n1", "Unmatched argument"),
+                usageError("stop n2", "run 'quorate-agent stop' on it"),
                 usageError("pause now", "Unmatched argument", "now"));
     }
 
@@ -88,12 +97,43 @@ class UsageTest {
                 "wait --help",
                 "recover-quorum --help"
             })
-    void every_help_goes_to_stdout_and_lists_the_exit_codes(String typed) {
+    void every_help_goes_to_stdout_and_names_the_global_options(String typed) {
         ClusterctlRunner.Result result = new ClusterctlRunner().run(typed.split(" "));
 
         assertThat(result.status()).isZero();
         assertThat(result.err()).isEmpty();
         assertThat(result.out()).contains("Usage: clusterctl", "--endpoints", "--timeout", "--output");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "list",
+                "topology",
+                "show-config",
+                "edit-config",
+                "dsn",
+                "query",
+                "flush",
+                "remove",
+                "demote-cluster",
+                "promote-cluster"
+            })
+    void a_patronictl_command_is_answered_with_commands_that_exist(String word) {
+        String message = new ClusterctlRunner().run(word).err();
+
+        assertThat(Pattern.compile("'clusterctl ([a-z][^']*)'").matcher(message).results())
+                .isNotEmpty()
+                .allSatisfy(ours -> assertThat(new ClusterctlRunner()
+                                .run((ours.group(1) + " --help").split(" "))
+                                .out())
+                        .startsWith("Usage: clusterctl " + ours.group(1)));
+    }
+
+    @Test
+    void only_the_help_of_the_program_describes_the_global_options_and_the_exit_codes() {
+        assertThat(new ClusterctlRunner().run("slot", "drop", "--help").out()).doesNotContain("Agents to contact");
+        ClusterctlRunner.Result result = new ClusterctlRunner().run("--help");
         for (ExitCode code : ExitCode.values()) {
             assertThat(result.out()).containsPattern("(?m)^ +" + code.number() + " ");
         }

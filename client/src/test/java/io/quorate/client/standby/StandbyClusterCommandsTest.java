@@ -100,6 +100,10 @@ class StandbyClusterCommandsTest {
 
     @Test
     void a_promotion_is_confirmed_only_by_the_typed_word() {
+        assertThat(run("standby-cluster promote --yes").status()).isOne();
+        assertThat(run("standby-cluster promote --confirm other").err()).contains("expected the name of the cluster");
+        assertThat(run("standby-cluster promote --confirm demo --dry-run").status())
+                .isZero();
         assertThat(run("standby-cluster promote").err()).contains("add --source-is-off");
         assertThat(run("standby-cluster promote --source-is-off --dry-run").status())
                 .isZero();

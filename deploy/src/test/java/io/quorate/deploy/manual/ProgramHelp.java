@@ -63,6 +63,7 @@ record ProgramHelp(
         command.options().stream()
                 .filter(OptionSpec::hidden)
                 .map(OptionSpec::longestName)
+                .filter(name -> !name.equals("--yes"))
                 .forEach(name -> names.put(prefix + name, prefix + requireNonNull(RENAMED_OPTIONS.get(name), name)));
         command.subcommands().forEach((name, subcommand) -> {
             if (subcommand.getCommandSpec().usageMessage().hidden()) {
