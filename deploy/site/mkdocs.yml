@@ -98,6 +98,7 @@ nav:
       - reference/clusterctl.md
       - reference/quorate-agent.md
       - reference/configuration.md
+      - reference/backup-settings.md
       - reference/reserved-parameters.md
       - reference/problem-codes.md
       - reference/checks.md

@@ -38,9 +38,10 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         description = {
             "Restore the whole cluster to an earlier state from a backup and the WAL archive.",
-            "Clients can keep working while the backup is copied, and must then wait while the WAL is replayed. The other nodes are cloned again.",
+            "Everything after the target is lost in all databases. Unless the target is latest, that includes what clients write while the backup is copied. PostgreSQL is then stopped while the WAL is replayed. The other nodes are cloned again.",
             "If a step fails, the current data stays in use. After a restore, it is retained next to the restored data; --undo returns to it.",
-            "The command also works if no node can become primary, as long as a majority of the agents is running."
+            "The command also works if no node can become primary, as long as a majority of the agents is running.",
+            "To recover one table, use 'quorate-agent restore-copy'. If all nodes are lost, use 'quorate-agent restore'."
         },
         footer = {
             "  clusterctl restore --to '2026-12-23 07:33:11+00' --dry-run",

@@ -33,7 +33,7 @@ import picocli.CommandLine.TypeConversionException;
         sortOptions = false,
         description = {
             "Run health checks on the cluster and every node, for operators and monitoring systems.",
-            "Each check reports OK, WARNING, CRITICAL or UNKNOWN."
+            "Each check reports OK, WARNING, CRITICAL or UNKNOWN. To validate an agent configuration file, use 'quorate-agent check'."
         },
         footer = {"  clusterctl check", "  clusterctl check lag --node n2 --warning lag=64MB"})
 public final class CheckCommand implements Callable<Integer> {

@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         description = {
             "Shut down PostgreSQL on all nodes: first the primary, then the standbys. The agents keep running.",
-            "The cluster stays stopped until 'clusterctl start', even if the hosts are rebooted."
+            "The cluster stays stopped until 'clusterctl start', even if the hosts are rebooted. To stop one node, run 'quorate-agent stop' on it."
         },
         footer = "  clusterctl stop")
 public final class StopCommand implements Callable<Integer> {

@@ -24,7 +24,8 @@ import picocli.CommandLine.Spec;
         name = "switchover",
         sortOptions = false,
         description = {
-            "Make another node the primary without losing any writes.",
+            "Make another node the primary.",
+            "No commit to a logged table is lost, but unlogged tables are emptied, and the sessions on the old primary end.",
             "If a step fails before the old primary has released its lease, it remains the primary."
         },
         footer = {
@@ -99,6 +100,7 @@ public final class SwitchoverCommand implements Callable<Integer> {
 
     private String question(String cluster, String primary) {
         return "Switch over cluster " + cluster + " from " + primary + " to "
-                + (target.isEmpty() ? "its best standby" : target) + (site == null ? "" : " in site " + site) + "?";
+                + (target.isEmpty() ? "its best standby" : target) + (site == null ? "" : " in site " + site)
+                + "? Sessions end, and unlogged tables are emptied.";
     }
 }

@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
         sortOptions = false,
         description = {
             "Reload the PostgreSQL configuration, including your own files on each node.",
-            "Show which parameters require a restart. If pg_hba.conf has an invalid rule, the previous rules stay in effect."
+            "Show which parameters require a restart. If pg_hba.conf has an invalid rule, the previous rules stay in effect. For the agent configuration file, use 'quorate-agent reload'."
         },
         footer = {"  clusterctl reload", "  clusterctl reload n2"})
 public final class ReloadCommand implements Callable<Integer> {

@@ -14,7 +14,7 @@ import picocli.CommandLine.Spec;
         name = "restore",
         sortOptions = false,
         description =
-                "Restore an earlier settings version as a new version. Version 0 removes all cluster-wide settings.",
+                "Restore an earlier settings version as a new version. This includes the backup settings and the permanent slots, so it can end backups and drop slots. Version 0 removes all cluster-wide settings.",
         footer = "  clusterctl settings restore 3")
 final class SettingsRestoreCommand implements Callable<Integer> {
     private final Invocation invocation;

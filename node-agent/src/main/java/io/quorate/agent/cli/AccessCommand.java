@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "access",
         description =
-                "Create a client certificate file for clusterctl --access. Until it expires or is revoked, anyone who has the file can use its role from any machine that can reach the agents. Run this command on a node, as the agent's user.",
+                "Create a client certificate file for clusterctl --access. Until it expires or is revoked, anyone who has the file can use its role from any machine that can reach the agents. Run this command on a node, as the agent's user. To list or revoke certificates, use 'clusterctl access'.",
         mixinStandardHelpOptions = true,
         footer = {
             "  quorate-agent access alice",

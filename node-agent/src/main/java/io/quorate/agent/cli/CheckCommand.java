@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "check",
         description =
-                "Validate the configuration, and print every setting with its source. A note shows the active value of each setting that is not in effect, such as a durability that was edited after the cluster was created. Passwords are not printed.",
+                "Validate the configuration, and print every setting with its source. A note shows the active value of each setting that is not in effect, such as a durability that was edited after the cluster was created. Passwords are not printed. For the health of the cluster, use 'clusterctl check'.",
         mixinStandardHelpOptions = true,
         footer = {"  quorate-agent check", "  quorate-agent check --machine"})
 final class CheckCommand implements Callable<Integer> {

@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 @Command(
         name = "reload",
         description =
-                "Make the running agent read its configuration file again. It applies hooks, load_balance and primary_crash, and names the other changed settings.",
+                "Make the running agent read its configuration file again. It applies hooks, load_balance and primary_crash, and names the other changed settings. To reload PostgreSQL, use 'clusterctl reload'.",
         mixinStandardHelpOptions = true,
         footer = "  quorate-agent reload")
 final class ReloadCommand extends OwnerCommand {

@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = StopCommand.NAME,
         description =
-                "Stop the whole node. A primary first switches over to another node, if one can take over. Then PostgreSQL shuts down cleanly, followed by the guards and the agent. The command returns when all of them have exited. Run it as the agent's user or as root. To stop only the agent, for example to restart it, send it a signal instead.",
+                "Stop PostgreSQL and the agent on this node only. A primary first switches over to another node, if one can take over. Then PostgreSQL shuts down cleanly, followed by the guards and the agent. The command returns when all of them have exited. Run it as the agent's user or as root. To stop only the agent, for example to restart it, send it a signal instead. To stop the cluster, use 'clusterctl stop'.",
         mixinStandardHelpOptions = true,
         footer = "  quorate-agent stop")
 final class StopCommand implements Callable<Integer> {
