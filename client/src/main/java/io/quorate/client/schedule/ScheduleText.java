@@ -26,7 +26,9 @@ record ScheduleText(LongFunction<String> clock) {
                 && entry.getTask().getKind() != ScheduledTask.Kind.KIND_RESTART_STANDBYS;
         return (canSwitchOver
                         ? "a primary is restarted with a switchover, which empties unlogged tables; use --in-place to keep them\n"
-                        : "")
+                        : entry.getTask().getKind() == ScheduledTask.Kind.KIND_SWITCHOVER
+                                ? "a switchover ends the sessions and empties unlogged tables\n"
+                                : "")
                 + "Schedule the " + summary(entry) + " in cluster " + cluster + "?";
     }
 

@@ -136,7 +136,7 @@ class ReinitCommandTest {
     void invalid_options_are_reported_with_the_expected_values() {
         assertThat(run("reinit", "n2", "--yes", "--from=n2").err()).contains("\"n2\" for --from", "n1, n3");
         assertThat(run("reinit", "n2", "--yes", "--from=n1", "--in-place").err())
-                .contains("--in-place restores a backup");
+                .contains("--delta (--in-place) restores a backup");
         for (String rate : List.of("0", "50", "2GB", "1025MB", "-1MB", "99999999999999999999MB")) {
             assertThat(run("reinit", "n2", "--yes", "--max-rate=" + rate).err())
                     .contains("\"" + rate + "\" for --max-rate", "1MB to 1GB");

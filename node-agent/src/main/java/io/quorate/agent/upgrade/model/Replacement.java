@@ -149,9 +149,7 @@ public sealed interface Replacement {
 
         @Override
         public String event() {
-            return isUndo
-                    ? "undoing a restore"
-                    : "returning to the data that was retained by the last upgrade or restore";
+            return isUndo ? "undoing a restore" : "returning to the data that was retained";
         }
 
         @Override
