@@ -18,7 +18,8 @@ subjects=(
     'backup:backups and archiving'
     'restore:restores and disaster recovery'
     'upgrade:agent upgrades and major upgrades'
-    'installation:installation, systemd, signed packages, the Ansible role and the manual'
+    'systemd:Debian 13 hosts under systemd'
+    'installation:installation, signed packages, the Ansible role and the manual'
 )
 chaos_subjects=(failover fencing damage degradation maintenance installation)
 # The manual installs this version.

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
  * and Quorate is installed from its packages.
  */
 @Tag("slow")
-@Tag("adoption")
+@Tag("systemd")
 @Requires(namespaces = true)
 class AdoptionSystemdIT {
     private static final int RESTARTS = 20;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
  * and back.
  */
 @Tag("slow")
-@Tag("adoption")
+@Tag("systemd")
 @Requires(namespaces = true)
 class PatroniSystemdIT {
     private static final List<String> STANDBYS = List.of("db2", "db3");

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /** Runs three clusters on db1 and db2, with db3 as the witness of all of them. */
 @Tag("slow")
-@Tag("installation")
+@Tag("systemd")
 @Requires(namespaces = true)
 class InstancesSystemdIT {
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /** Runs the commands of connect/pgbouncer.md and connect/virtual-ip.md on Debian 13 hosts. db1 is a cluster, and db2 the application's host. */
 @Tag("slow")
-@Tag("routing")
+@Tag("systemd")
 @Requires(namespaces = true)
 class RoutesSystemdIT {
     @Test
