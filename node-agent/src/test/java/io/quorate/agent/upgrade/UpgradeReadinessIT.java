@@ -1,7 +1,6 @@
 package io.quorate.agent.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.quorate.agent.backup.model.RestorePoint;
 import io.quorate.agent.postgres.archive.BackedUpServer;
@@ -13,8 +12,8 @@ import io.quorate.agent.upgrade.model.Findings;
 import io.quorate.agent.upgrade.model.MajorUpgrade;
 import io.quorate.agent.upgrade.model.Replacement;
 import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.needs.Requires;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -381,25 +380,21 @@ class UpgradeReadinessIT {
     }
 
     @Test
+    @Requires(root = true)
     void programs_and_scripts_that_would_fail_after_the_upgrade_are_named() throws IOException, InterruptedException {
-        install(14, 17);
+        // No pgBackRest of Debian 12 or 13 supports PostgreSQL 19.
+        install(14, 19);
         Path script = Files.writeString(
                 servers.root().resolve("archive.sh"), binaries(14) + "/psql && pgbackrest archive-push\n");
         serve(a, "archive_mode = on\narchive_command = 'true " + script + "'\n");
         Files.copy(script, a.settings().roleHook().orElseThrow());
-        Files.delete(binaries(17).resolve("pg_rewind"));
+        Files.delete(binaries(19).resolve("pg_rewind"));
 
         Findings findings = check(a, true);
 
-        assertThat(obstacles(findings)).contains("missing in " + binaries(17) + ": pg_rewind");
+        assertThat(obstacles(findings)).contains("missing in " + binaries(19) + ": pg_rewind");
         assertThat(warnings(findings, false))
                 .contains(": archive_command, hooks.on_role_change. Change", "pgbackrest stanza-upgrade");
-        Process version = new ProcessBuilder("pgbackrest", "version").start();
-        String installed = new String(version.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(version.waitFor()).isZero();
-        assumeThat(installed)
-                .as("a pgBackRest that does not know PostgreSQL 17")
-                .startsWith("pgBackRest 2.4");
-        assertThat(obstacles(findings)).contains("archiving and backups would stop", "PostgreSQL 17 needs 2.53.1");
+        assertThat(obstacles(findings)).contains("archiving and backups would stop", "PostgreSQL 19 needs 2.59.2");
     }
 }

@@ -230,7 +230,10 @@ class RebuildFaultsIT extends RebuildFixture {
 
     private static boolean isSuspended(ProcessHandle process) {
         try {
-            return Files.readString(Path.of("/proc/" + process.pid() + "/stat")).contains("(pgbackrest) T ");
+            // A pgBackRest that is started through the dynamic loader has the loader's process name.
+            Path directory = Path.of("/proc/" + process.pid());
+            return Files.readString(directory.resolve("stat")).contains(") T ")
+                    && Files.readString(directory.resolve("cmdline")).contains("pgbackrest");
         } catch (IOException exited) {
             return false;
         }
