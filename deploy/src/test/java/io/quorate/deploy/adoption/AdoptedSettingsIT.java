@@ -46,7 +46,7 @@ class AdoptedSettingsIT {
     private static final String CONFIGURED =
             "SELECT string_agg(name || '=' || setting, E'\\n' ORDER BY name) FROM pg_settings"
                     + " WHERE source = 'configuration file' AND name !~ '^(quorate|primary_|wal_receiver_|wal_retrieve_|ssl_(cert|key)_file|port$|data_directory$"
-                    + "|unix_socket_directories|external_pid_file|synchronous_standby_names)'";
+                    + "|unix_socket_directories|external_pid_file|synchronous_standby_names|synchronized_standby_slots|sync_replication_slots)'";
 
     private static final String RULES = "SELECT string_agg(concat_ws(' ', type, database, user_name, address, netmask,"
             + " auth_method, options, error), E'\\n' ORDER BY line_number) FROM pg_hba_file_rules";
@@ -88,7 +88,11 @@ class AdoptedSettingsIT {
                 cluster.succeed("clusterctl", "--timeout=60", "switchover", "--to", "n2", "--yes");
 
                 assertThat(cluster.status().primary()).contains("n2");
-                assertThat(psql(cluster, "n2", CONFIGURED)).isEqualTo(before.configured());
+                // The agent changes some parameters temporarily for the promotion and its checkpoint.
+                cluster.awaitThat(
+                        "n2 has the parameters of n1",
+                        Incident.STREAMS,
+                        () -> psql(cluster, "n2", CONFIGURED).equals(before.configured()));
                 assertThat(psql(cluster, "n2", RULES)).isEqualTo(before.rules());
                 assertThat(psql(cluster, "n2", SLOTS)).isEqualTo(BOTH);
                 assertThat(psql(cluster, "n2", PASSWORD)).isEqualTo(password);

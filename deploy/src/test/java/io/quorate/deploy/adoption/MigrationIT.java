@@ -42,7 +42,7 @@ class MigrationIT {
 
     private final FreshHosts hosts = new FreshHosts(ALL);
     private final Path files = hosts.log("n1").resolveSibling("files");
-    private final Path binaries = LocalCluster.postgresPrograms();
+    private Path binaries = LocalCluster.postgresPrograms();
     private final Map<String, Path> adopted = new HashMap<>();
 
     MigrationIT() throws IOException {}
@@ -137,6 +137,8 @@ class MigrationIT {
 
     @Test
     void repmgr_hands_over_after_a_discarded_promotion() throws SQLException {
+        // The repmgr extension exists only for the installed PostgreSQL.
+        binaries = LocalCluster.postgresPrograms(LocalCluster.INSTALLED_VERSION);
         startRepmgr();
         createRole("n1");
         String settings = settingsCommand();

@@ -29,6 +29,7 @@ public final class FreshHosts implements ObservedCluster, AutoCloseable {
     private static final Duration STOP = Duration.ofSeconds(10);
 
     private final UnpackedPrograms programs;
+    private final Path binaries = LocalCluster.postgresPrograms();
     private final Path directory;
     private final NodeNetwork network;
     private final List<String> names;
@@ -153,7 +154,7 @@ public final class FreshHosts implements ObservedCluster, AutoCloseable {
         String prefix = witnesses.contains(host) ? "unset QUORATE_POSTGRES_DATA\n" : "";
         Map<String, String> environment = Map.of(
                 "PG_CLUSTER_CONF_ROOT", "/nonexistent",
-                "PATH", programs.programs().resolve("bin") + ":/usr/local/bin:/usr/bin:/bin",
+                "PATH", programs.programs().resolve("bin") + ":/usr/local/bin:/usr/bin:/bin:" + binaries,
                 "HOME", directory.toString(),
                 "XDG_CACHE_HOME", "/dev/null",
                 "JAVA_HOME", requireNonNull(System.getProperty("java.home")),

@@ -47,6 +47,9 @@ public final class LocalCluster implements ObservedCluster, AutoCloseable {
      */
     public static final String POSTGRESQL = "QUORATE_LOCAL_POSTGRESQL";
 
+    /** The setting for a cluster that runs the installed PostgreSQL, whichever version the build has selected. */
+    public static final Map<String, String> INSTALLED_VERSION = Map.of(POSTGRESQL, "");
+
     /** The PostgreSQL version requested for this run. An empty value selects the newest installed version. */
     private static final Map<String, String> REQUESTED_VERSION =
             Map.of(POSTGRESQL, System.getenv().getOrDefault(POSTGRESQL, ""));
@@ -164,8 +167,12 @@ public final class LocalCluster implements ObservedCluster, AutoCloseable {
 
     /** Creates a cluster with the agents of another version. */
     public static LocalCluster createWith(Path programs, int nodes) throws IOException {
+        return createWith(programs, nodes, Map.of());
+    }
+
+    public static LocalCluster createWith(Path programs, int nodes, Map<String, String> settings) throws IOException {
         return new LocalCluster(
-                programs, ClusterShape.ofData(nodes), Optional.empty(), Map.of(), ClusterLocation.singleUse(nodes));
+                programs, ClusterShape.ofData(nodes), Optional.empty(), settings, ClusterLocation.singleUse(nodes));
     }
 
     /**
@@ -194,8 +201,12 @@ public final class LocalCluster implements ObservedCluster, AutoCloseable {
 
     /** Returns the directory in which the scripts find the PostgreSQL binaries. */
     public static Path postgresPrograms() {
+        return postgresPrograms(REQUESTED_VERSION);
+    }
+
+    public static Path postgresPrograms(Map<String, String> version) {
         ProgramRun run = ProgramRun.of(
-                REQUESTED_VERSION,
+                version,
                 SCRIPT_TIMEOUT,
                 List.of("bash", "-c", ". " + SCRIPTS.resolve("lib.sh") + " && choose_postgresql"));
         assertThat(run.exitCode()).as("choose_postgresql: " + run.output()).isZero();

@@ -186,7 +186,7 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
         }
         return text
                 + "primary_crash:\n  min_failover_interval: 0s\nlisten:\n  http: 0.0.0.0:8008\npostgres:\n  listen: 0.0.0.0:5432\n  data: "
-                + data(name) + "\n";
+                + data(name) + "\n  binaries: " + binaries + "\n";
     }
 
     /**

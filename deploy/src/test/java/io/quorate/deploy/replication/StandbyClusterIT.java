@@ -7,6 +7,7 @@ import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.FreshHosts;
 import io.quorate.deploy.harness.Incident;
 import io.quorate.deploy.harness.InsertLoad;
+import io.quorate.deploy.harness.LocalCluster;
 import io.quorate.deploy.harness.NodeProcesses;
 import io.quorate.deploy.harness.ProgramRun;
 import io.quorate.deploy.harness.ServerProbe;
@@ -215,20 +216,18 @@ class StandbyClusterIT {
         standby = new HostedCluster(hosts, "plain", List.of("n4"));
         createActive();
         asSuperuser("n1", "-c 'SET ROLE app' -c 'CREATE TABLE rows (id bigint)'");
-        Path pgCtl = Path.of(Files.readString(hosts.data("n1").resolve("postmaster.opts"))
-                        .split(" ", -1)[0])
-                .resolveSibling("pg_ctl");
         hosts.type("n4", """
          set -e
-         export PGDATA=$QUORATE_POSTGRES_DATA PGPASSWORD=%s
+         export PGDATA=$QUORATE_POSTGRES_DATA PGPASSWORD=%s PATH=%3$s:$PATH
          pg_basebackup -D $PGDATA -h %s -U quorate_replication --checkpoint=fast
          cd $PGDATA
          rmdir standby.signal recovery.signal
          touch standby.signal
          echo 'host replication all all scram-sha-256' >>pg_hba.conf
-         %3$s start -l ../server.log -o "-h 0.0.0.0 -k $HOME -c wal_log_hints=on -c wal_keep_size=1GB"
-         %3$s promote
-         """.formatted(active.password("replication"), active.addresses(), pgCtl))
+         pg_ctl start -l ../server.log -o "-h 0.0.0.0 -k $HOME -c wal_log_hints=on -c wal_keep_size=1GB"
+         pg_ctl promote
+         """.formatted(
+                                active.password("replication"), active.addresses(), LocalCluster.postgresPrograms()))
                 .checkedOutput();
         asSuperuser("n4", "-c 'INSERT INTO rows SELECT generate_series(1, 10000)'");
         asSuperuser("n1", "-c 'INSERT INTO rows VALUES (-1)'");

@@ -2,7 +2,6 @@ package io.quorate.deploy.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.deploy.harness.ClusterShape;
 import io.quorate.deploy.harness.Incident;
 import io.quorate.deploy.harness.InsertLoad;
 import io.quorate.deploy.harness.LocalCluster;
@@ -51,11 +50,12 @@ class SubscriberIT {
         }
     }
 
+    /** Runs the installed PostgreSQL, so that the slot copies of versions before 17 stay covered. */
     @Tag("slow")
     @Test
     void switchovers_keep_a_protected_slot_and_report_the_loss_of_an_unprotected_one()
             throws IOException, SQLException {
-        try (LocalCluster cluster = LocalCluster.create(ClusterShape.ofData(3));
+        try (LocalCluster cluster = LocalCluster.up(3, LocalCluster.INSTALLED_VERSION);
                 InsertLoad load = Subscriber.publish(cluster);
                 Subscriber subscriber = new Subscriber(cluster)) {
             LogicalSlots slots = new LogicalSlots(cluster);

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.FreshHosts;
-import io.quorate.deploy.harness.LocalCluster;
 import io.quorate.deploy.harness.ProgramRun;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -64,7 +63,7 @@ class InitdbOptionsIT {
     @Requires(namespaces = true)
     void clones_rewinds_restores_and_upgrades_keep_the_options() throws IOException {
         Files.setPosixFilePermissions(programs, PosixFilePermissions.fromString("rwxr-xr-x"));
-        UpgradeServerIT.link(LocalCluster.postgresPrograms(), programs.resolve("15/bin"));
+        UpgradeServerIT.link(UpgradeServerIT.fetch("15"), programs.resolve("15/bin"));
         UpgradeServerIT.link(UpgradeServerIT.fetch("18"), programs.resolve("18/bin"));
         try (FreshHosts hosts = new FreshHosts(List.of("n1", "n2", "n3"))) {
             run(hosts, "n1", "mkdir -p $HOME/wal/lost+found $HOME/backups");

@@ -1,8 +1,8 @@
 package io.quorate.deploy.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.quorate.consensus.needs.Needs;
 import io.quorate.deploy.harness.Acknowledgements;
 import io.quorate.deploy.harness.ClusterLocation;
 import io.quorate.deploy.harness.ClusterShape;
@@ -42,15 +42,15 @@ class LargeUpgradeIT {
 
     @Test
     void what_a_kept_standby_receives_does_not_grow_with_the_tables() throws IOException, SQLException {
-        assumeThat(System.getenv(LocalCluster.POSTGRESQL))
-                .as("this test chooses its versions")
-                .isNullOrEmpty();
-        assumeThat(Stream.of("16", "17", "18")
-                        .map(version ->
-                                UpgradeServerIT.fetch(version).resolve("../..").normalize())
-                        .distinct())
-                .as("the agent finds another version only next to its own")
-                .hasSize(1);
+        Needs.require(
+                Stream.of("16", "17", "18")
+                                .map(version -> UpgradeServerIT.fetch(version)
+                                        .resolve("../..")
+                                        .normalize())
+                                .distinct()
+                                .count()
+                        == 1,
+                "PostgreSQL 16, 17 and 18 next to each other, where the agent finds them");
         long small;
         try (LocalCluster cluster = create()) {
             small = upgradeKeepingStandby(cluster, SMALL_MEGABYTES);

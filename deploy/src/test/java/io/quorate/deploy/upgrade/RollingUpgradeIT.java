@@ -90,7 +90,7 @@ class RollingUpgradeIT {
     @Test
     void clients_notice_one_switchover_and_the_next_format_waits_for_the_last_agent() throws IOException, SQLException {
         Path released = ReleasedPrograms.build(FIRST_RELEASE, folder);
-        try (LocalCluster cluster = LocalCluster.createWith(released, 3)) {
+        try (LocalCluster cluster = LocalCluster.createWith(released, 3, LocalCluster.INSTALLED_VERSION)) {
             Incident upgrade = Incident.in(cluster, figures);
             try (InsertLoad load = upgrade.load()) {
                 upgrade.awaitRows("rows before", load);
@@ -134,7 +134,7 @@ class RollingUpgradeIT {
     @Test
     void backups_continue_while_old_and_new_agents_run_side_by_side() throws IOException, SQLException {
         Path released = ReleasedPrograms.build(RELEASE_WITH_BACKUPS, folder);
-        LocalCluster cluster = LocalCluster.createWith(released, 3);
+        LocalCluster cluster = LocalCluster.createWith(released, 3, LocalCluster.INSTALLED_VERSION);
         try (BackupRepository repository = new BackupRepository(cluster)) {
             repository.turnOn();
             List<String> releasedBackups = repository.labels();
@@ -174,7 +174,7 @@ class RollingUpgradeIT {
     @Test
     void a_held_format_allows_a_downgrade_after_all_agents_have_been_upgraded() throws IOException {
         Path released = ReleasedPrograms.build(RELEASE_WITH_BACKUPS, folder);
-        try (LocalCluster cluster = LocalCluster.createWith(released, 3)) {
+        try (LocalCluster cluster = LocalCluster.createWith(released, 3, LocalCluster.INSTALLED_VERSION)) {
             cluster.install(UnpackedPrograms.ofThisRun().programs());
             assertThat(cluster.holdFormat("n1")).contains("you can downgrade");
             for (String node : cluster.names()) {

@@ -343,9 +343,8 @@ class UpgradeServerIT {
      * the directory of the old one.
      */
     private String binaries() throws IOException {
-        Path present = LocalCluster.postgresPrograms();
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
-        link(present, folder.resolve("15/bin"));
+        link(fetch("15"), folder.resolve("15/bin"));
         Path later = folder.resolve(LATER).resolve("bin");
         link(fetch(LATER), later);
         Path program = later.resolve("pg_upgrade");
