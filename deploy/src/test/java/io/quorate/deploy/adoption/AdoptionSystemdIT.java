@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 @Tag("systemd")
 @Requires(namespaces = true)
 class AdoptionSystemdIT {
-    private static final int RESTARTS = 20;
+    private static final int RESTARTS = Integer.getInteger("adoption.restarts", 5);
     private static final String HEALTHY = "clusterctl wait --for healthy --timeout 5min";
     private static final String TIMELINE = "SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)";
 

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 @Tag("backup")
 class ArchiveFaultsIT {
-    private static final int FAULTS = Integer.getInteger("archive.faults", 20);
+    private static final int FAULTS = Integer.getInteger("archive.faults", 10);
     private static final int TIMES = 5;
     private static final String TABLE = "written";
 

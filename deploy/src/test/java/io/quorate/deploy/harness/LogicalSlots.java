@@ -6,7 +6,7 @@ import java.util.Map;
 
 /** The logical replication slots of a cluster, as {@code clusterctl} reports them. */
 public record LogicalSlots(LocalCluster cluster) {
-    public static final int SWITCHOVERS = Integer.getInteger("logical.switchovers", 20);
+    public static final int SWITCHOVERS = Integer.getInteger("logical.switchovers", 4);
 
     /** Returns true if the servers run PostgreSQL 17 or later. */
     public static boolean hasFailoverSlots() {

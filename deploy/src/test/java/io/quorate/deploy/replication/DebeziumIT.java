@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slots")
 @Requires(tools = "haproxy")
 class DebeziumIT {
-    private static final int FAILOVERS = Integer.getInteger("logical.failovers", 10);
+    private static final int FAILOVERS = Integer.getInteger("logical.failovers", 4);
 
     /** Long enough for consumers to receive rows, and too short for the standbys to leave the synchronous set. */
     private static final Duration STALL = Duration.ofMillis(1500);

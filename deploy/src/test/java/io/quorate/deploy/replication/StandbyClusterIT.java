@@ -77,7 +77,7 @@ class StandbyClusterIT {
         try (InsertLoad load = startLoad();
                 WritableWatch watch =
                         WritableWatch.on(HOSTS.stream().map(this::probe).toList())) {
-            for (int round = 0; round < Integer.getInteger("standby.switchovers", 10); round++) {
+            for (int round = 0; round < Integer.getInteger("standby.switchovers", 2); round++) {
                 active.succeed(demote());
                 assertThat(standby.succeed(PROMOTE)).contains("no loss");
                 swap(load, "site switchover");

@@ -73,6 +73,7 @@ class SubscriberIT {
                     .contains("forgotten");
             assertForgottenIsLost(cluster);
 
+            String start = cluster.queryPrimary("SELECT pg_current_wal_lsn()");
             slots.switchOver(LogicalSlots.SWITCHOVERS);
             // The first primary still has the unprotected slot, and the command chooses its targets freely.
             if (cluster.queryPrimary("SHOW port").equals(firstPort)) {
@@ -81,7 +82,9 @@ class SubscriberIT {
 
             Incident.in(cluster, new MeasurementTable()).awaitRows("rows after the switchovers", load);
             subscriber.assertEqualsPrimary(load);
-            assertThat(cluster.queryPrimary("SELECT pg_current_wal_lsn() - '0/0' < 256 * 1024 * 1024"))
+            // A promotion that skips WAL advances the position by at least 16 MB.
+            long limit = LogicalSlots.SWITCHOVERS * (8L << 20);
+            assertThat(cluster.queryPrimary("SELECT pg_current_wal_lsn() - '" + start + "' < " + limit))
                     .as("switchovers skip no WAL")
                     .isEqualTo("t");
             slots.await("protected", "orders_sub");

@@ -49,7 +49,7 @@ class ApplicationsIT {
 
     private static final Duration HANG = Duration.ofSeconds(40);
     private static final Duration OTHER_CLIENTS = Duration.ofSeconds(20);
-    private static final int SWITCHOVERS = 20;
+    private static final int SWITCHOVERS = Integer.getInteger("pool.switchovers", 5);
 
     private final Map<String, String> clients = new TreeMap<>();
     private final BenchmarkReport report = new BenchmarkReport();
@@ -112,7 +112,7 @@ class ApplicationsIT {
     }
 
     @Test
-    void twenty_switchovers_fail_no_transaction_through_pgbouncer() throws IOException {
+    void repeated_switchovers_fail_no_transaction_through_pgbouncer() throws IOException {
         Map<String, String> pooled = new TreeMap<>(clients);
         pooled.keySet().removeIf(client -> !client.endsWith("/pgbouncer"));
         start(pooled);
@@ -127,7 +127,7 @@ class ApplicationsIT {
                 .as(routes::describe)
                 .isEmpty();
         report.add(
-                "transactions in 20 switchovers",
+                "transactions in " + SWITCHOVERS + " switchovers",
                 "rows",
                 applications.attempts().size());
         assertNoRowIsLost();

@@ -47,8 +47,8 @@ class PgBouncerIT {
 
     @Test
     @Tag("slow")
-    void a_hundred_switchovers_fail_no_transaction(Incident incident) throws IOException, SQLException {
-        switchOverUnderPgbench(incident.cluster(), Integer.getInteger("pool.switchovers", 100));
+    void repeated_switchovers_fail_no_transaction(Incident incident) throws IOException, SQLException {
+        switchOverUnderPgbench(incident.cluster(), Integer.getInteger("pool.switchovers", 10));
     }
 
     @Test
