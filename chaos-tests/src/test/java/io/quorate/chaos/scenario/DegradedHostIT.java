@@ -3,11 +3,15 @@ package io.quorate.chaos.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.chaos.check.Verdict;
+import io.quorate.chaos.day.ShellFunctions;
 import io.quorate.chaos.history.FaultWindow;
 import io.quorate.chaos.history.Stamp;
+import io.quorate.chaos.lab.ExecResult;
 import io.quorate.chaos.lab.Shape;
+import io.quorate.chaos.nemesis.Injection;
 import io.quorate.chaos.nemesis.Nemeses;
 import io.quorate.chaos.nemesis.Nemesis;
+import io.quorate.chaos.nemesis.Scene;
 import io.quorate.chaos.nemesis.Target;
 import io.quorate.chaos.report.Run;
 import java.time.Duration;
@@ -53,7 +57,7 @@ class DegradedHostIT {
         return Stream.of(targets)
                 .flatMap(target -> Nemeses.degrading(target).stream()
                         .map(nemesis -> new PlannedFault(
-                                nemesis,
+                                new AfterCheckpoint(nemesis),
                                 target == Target.PRIMARY && shape.equals(Shape.THREE) && !nemesis.equals(BLOCKED_PORT)
                                         ? LONGEST_SLOWNESS
                                         : HOLD))
@@ -72,21 +76,22 @@ class DegradedHostIT {
     @ParameterizedTest(name = "{0}")
     @MethodSource("plans")
     void clients_write_during_the_fault(Plan plan, Target target) {
-        if (target == Target.PRIMARY) {
-            // Use a new cluster, because a cluster limits how often it moves away from a degraded primary.
-            tier.close();
-        }
         tier.awaitCoordinatorApartFromPrimary(plan);
 
         Run run = tier.run(plan);
+        long epochs =
+                commitsUntil(run, Long.MAX_VALUE).map(Stamp::epoch).distinct().count();
+        if (epochs > 1) {
+            // The next plan needs a new cluster, because a cluster limits how often it moves away from a degraded
+            // primary.
+            tier.close();
+        }
 
         assertThat(run.verdict()).as(Tier.text(run)).isEqualTo(Verdict.VALID);
         FaultWindow fault = FaultWindow.of(run.history()).get(0);
         if (target != Target.PRIMARY) {
-            assertThat(commitsUntil(run, Long.MAX_VALUE).map(Stamp::epoch).distinct())
-                    .as("the primary keeps its epoch")
-                    .hasSize(1);
-        } else if (plan.strikes().get(0).nemesis().equals(BLOCKED_PORT)) {
+            assertThat(epochs).as("the primary keeps its epoch").isOne();
+        } else if (plan.strikes().get(0).nemesis().equals(new AfterCheckpoint(BLOCKED_PORT))) {
             assertMovedWithin(run, fault, LONGEST_OUTAGE);
         } else if (plan.shape().equals(Shape.THREE)) {
             assertMovedWithin(run, fault, LONGEST_SLOWNESS);
@@ -105,5 +110,27 @@ class DegradedHostIT {
         return run.history().attempts().stream()
                 .filter(attempt -> attempt.isAcknowledgement() && attempt.last().time() <= time)
                 .flatMap(attempt -> attempt.stamp().stream());
+    }
+
+    /** Injects a fault after a checkpoint. A switchover flushes every changed file, and creating the tables has changed many. */
+    private record AfterCheckpoint(Nemesis fault) implements Nemesis {
+        @Override
+        public String name() {
+            return fault.name();
+        }
+
+        @Override
+        public boolean keepsMajority() {
+            return fault.keepsMajority();
+        }
+
+        @Override
+        public Injection inject(Scene scene) {
+            ExecResult checkpoint = scene.lab()
+                    .host(scene.primary())
+                    .execAsAccount("sh", "-c", ShellFunctions.DEFINITIONS + "sql CHECKPOINT");
+            assertThat(checkpoint.exitCode()).as(checkpoint.stderr()).isZero();
+            return fault.inject(scene);
+        }
     }
 }
