@@ -24,6 +24,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(SharedCluster.class)
 @Tag("failover")
 class PausedPrimaryIT {
+    /** Keeps a client connected to a frozen server while the declaration waits up to 35 s for a keepalive. */
+    private static final Duration LONGER_THAN_DECLARATION = Duration.ofMinutes(3);
+
     private Optional<LocalCluster> paused = Optional.empty();
 
     /** Ends the pause that a failed test leaves in the shared cluster. */
@@ -73,7 +76,7 @@ class PausedPrimaryIT {
         LocalCluster cluster = incident.cluster();
         String node = incident.primary();
         try (InsertLoad load = pause(incident);
-                Loads old = incident.loadsOnPrimary(1)) {
+                Loads old = Loads.start(cluster.jdbcUrlOf(node, LONGER_THAN_DECLARATION), 1)) {
             assertThat(declare(incident).output()).contains("exit code 1", "is reporting its status");
             cluster.succeed("freeze", node, "agent");
             cluster.await(
