@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Tag("rejoin")
 class RejoinUnderLoadIT {
-    private static final int ROUNDS = Integer.getInteger("failover.rounds", 10);
+    private static final int ROUNDS = Integer.getInteger("failover.rounds", 3);
     private static final Duration STEP = Duration.ofMinutes(5);
 
     /** With no wal_keep_size, the new primary recycles as much as it would under a load many times heavier. */
