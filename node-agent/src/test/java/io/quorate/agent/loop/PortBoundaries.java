@@ -22,8 +22,14 @@ final class PortBoundaries {
     /** The names of the calls that change nothing. */
     private static final Set<String> READ_ONLY_CALLS = Set.of(
             "observe",
+            "poll",
             "problems",
-            "unendingSessions",
+            "remarks",
+            "isRecoveryAdvancing",
+            "portProber",
+            "rejoinSteps",
+            "walSteps",
+            "uninterruptibleSessions",
             "view",
             "armedUntil",
             "complete",

@@ -141,7 +141,7 @@ enum StepPlan {
     };
 
     /** The steps that occur all the time. They are part of another plan only where a lease begins. */
-    private static final List<String> ROUTINE = List.of("RenewLease", "arm", "keepSlots");
+    private static final List<String> ROUTINE = List.of("RenewLease", "arm", "restartMissing", "updateClusterState");
 
     /** How many occurrences of a step are tested: one, or two in a long run. Later occurrences add nothing new. */
     private static final int TIMES = Integer.getInteger("endurance.rounds", 1) > 1 ? 2 : 1;
