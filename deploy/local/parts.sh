@@ -71,13 +71,17 @@ subject_part() {
 
 # The tag "versions" marks the tests of file formats, fences, rewinds and slots, and the basic operations on real nodes.
 version_parts() {
-    local postgres selection=(-Dexcluded.integration-tests=slow -Dincluded.integration-tests=versions)
-    for postgres in 13 "$main_version" 19; do
-        part "servers of PostgreSQL $postgres" "${only_servers[@]}" -Dexcluded.integration-tests=slow
-        part "real nodes with PostgreSQL $postgres" "${only_real_nodes[@]}" "${selection[@]}"
+    local postgres tags
+    for postgres in 13 14 16 17 18 19; do
+        case $postgres in
+            "$main_version") tags='!slow' ;;
+            13 | 19) tags='versions | !slow' ;;
+            *) tags=versions ;;
+        esac
+        part "servers of PostgreSQL $postgres" "${only_servers[@]}" -Dgroups="$tags"
     done
-    for postgres in 14 16 18; do
-        part "servers of PostgreSQL $postgres" "${only_servers[@]}" "${selection[@]}"
+    for postgres in 13 "$main_version" 19; do
+        part "real nodes with PostgreSQL $postgres" "${only_real_nodes[@]}" '-Dgroups=versions & !slow'
     done
 }
 

@@ -154,7 +154,7 @@ class VerifyPartsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"2.55.1, 19", "2.45, 17 19 16 18"})
+    @CsvSource({"2.55.1, 19", "2.45, 16 17 18 19"})
     void a_part_gets_a_newer_pgbackrest_only_if_the_installed_one_is_too_old(String installed, String versions)
             throws IOException {
         runAll("chosen_parts=('servers of'); pgbackrest() { echo 'pgBackRest " + installed + "'; }");

@@ -18,7 +18,6 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the full lifecycle of an existing database: adoption into a cluster, a failover, and detaching it again. */
 @Tag("adoption")
-@Tag("versions")
 @Tag("slow")
 class AdoptionIT {
     private static final int NODES = 3;
