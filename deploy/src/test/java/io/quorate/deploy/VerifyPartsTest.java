@@ -249,7 +249,7 @@ class VerifyPartsTest {
         return FIRST_TAG.matcher(part).results().anyMatch(tag -> source.contains("@Tag(\"" + tag.group(1) + "\")"));
     }
 
-    /** The exceptions skip a model whose verdict is recorded, and what the caller has excluded with a property. */
+    /** The exceptions skip an unchanged model, and what the caller has excluded with a property. */
     @Test
     void no_test_skips_itself_in_a_release_run() throws IOException {
         Pattern skip = Pattern.compile("(?m)^import .*\\.(Assumptions|Disabled\\w*|Enabled\\w*)\\b");
@@ -264,7 +264,11 @@ class VerifyPartsTest {
         assertThat(skipping)
                 .as("use @Requires or Needs.require")
                 .containsOnly(
-                        "Needs.java", "ProtocolModelIT.java", "ReferencePageTest.java", "SimulationRangesIT.java");
+                        "Needs.java",
+                        "ProtocolModelIT.java",
+                        "ReferencePageTest.java",
+                        "SimulationRangesIT.java",
+                        "SlowModelChecks.java");
     }
 
     private static List<Path> testSources() throws IOException {

@@ -2,6 +2,7 @@ package io.quorate.consensus.protocol;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,13 +21,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks a directory of configurations like {@link ProtocolModelIT}. No verdict is recorded, so TLC runs every time.
+ * Checks a directory of configurations like {@link ProtocolModelIT}. TLC runs if the model has changed since the last
+ * release, or if the test is selected by name.
  */
 @TestInstance(Lifecycle.PER_CLASS)
 public abstract class SlowModelChecks {
     private static final Logger log = LoggerFactory.getLogger(SlowModelChecks.class);
     private static final Path MODEL = Path.of("model");
     private static final Duration LIMIT = Duration.ofMinutes(Integer.getInteger("model.minutes", 30));
+
+    /** All models passed in the state that they had in this commit. */
+    private static final String LAST_RELEASE = "65bcf0be";
 
     private final Path module;
     private final String directory;
@@ -102,9 +107,32 @@ public abstract class SlowModelChecks {
     }
 
     private Verdict check(String config, int workers) throws IOException, InterruptedException {
+        assumeTrue(
+                System.getProperty("it.test") != null || mayHaveChanged(),
+                "this model is unchanged since the release " + LAST_RELEASE);
         Verdict verdict = new ModelChecker(besideMainModule(config), scratch, LIMIT).check(config, workers);
         log.atInfo().log(verdict.toString());
         return verdict;
+    }
+
+    /** Also returns true if Git cannot compare the files, as in a checkout without history. */
+    private boolean mayHaveChanged() throws IOException, InterruptedException {
+        Path root = MODEL.resolve(directory);
+        return new ProcessBuilder(
+                                "git",
+                                "diff",
+                                "--quiet",
+                                LAST_RELEASE,
+                                "--",
+                                ProtocolModelIT.PROTOCOL.toString(),
+                                module.toString(),
+                                ":(glob)" + root + "/*.cfg",
+                                root + "/broken",
+                                root + "/traces")
+                        .redirectError(ProcessBuilder.Redirect.INHERIT)
+                        .start()
+                        .waitFor()
+                != 0;
     }
 
     /** Returns the module, or a copy if it is in a subdirectory, where TLC would not find the main module. */
