@@ -109,6 +109,14 @@ groups:
           summary: "Backups of {{ $labels.cluster }} may not be restorable: {{ $labels.alarm }} on {{ $labels.node }}"
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratebackupunusable
 
+      - alert: QuorateCommitsMissing
+        expr: max by (cluster) (quorate_problem{code="rewind_refused"}) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "A standby of {{ $labels.cluster }} has WAL that the primary has lost"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratecommitsmissing
+
       - alert: QuorateBackupTrouble
         expr: label_replace({__name__=~"quorate_alarm_.+", __name__!~"quorate_alarm_(archive_stuck|backup_damaged|backup_missing|archive_gap|repository_unavailable|repository_outdated)"}, "alarm", "$1", "__name__", "quorate_alarm_(.+)") == 1
         labels:
@@ -179,14 +187,6 @@ groups:
         annotations:
           summary: "{{ $labels.node }} of {{ $labels.cluster }} is degraded: {{ $labels.resource }} has delays of {{ $value | humanizeDuration }}"
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratenodedegraded
-
-      - alert: QuorateCommitsMissing
-        expr: max by (cluster) (quorate_problem{code="rewind_refused"}) == 1
-        labels:
-          severity: critical
-        annotations:
-          summary: "A standby of {{ $labels.cluster }} has WAL that the primary has lost"
-          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratecommitsmissing
 
       - alert: QuorateNodeHasProblems
         expr: quorate_problems > 0

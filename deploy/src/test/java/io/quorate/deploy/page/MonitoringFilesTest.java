@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
@@ -44,5 +45,20 @@ class MonitoringFilesTest {
         assertThat(METRIC.matcher(String.join(" ", queries)).results())
                 .isNotEmpty()
                 .allSatisfy(metric -> assertThat(manual).contains("`" + metric.group() + "`"));
+    }
+
+    @Test
+    void the_manual_lists_each_alert_under_its_severity() throws IOException {
+        Map<String, String> headings =
+                Map.of("critical", "Critical alerts", "warning", "Warnings", "info", "Informational alerts");
+        String manual = Files.readString(MonitoringFiles.DEPLOY.resolve("docs/alerts.md"));
+        for (JsonNode rule : MonitoringFiles.rules()) {
+            String alert = rule.path("alert").asText();
+            assertThat(manual.lines()
+                            .takeWhile(line -> !line.equals("### " + alert))
+                            .filter(line -> line.startsWith("## ")))
+                    .as(alert)
+                    .endsWith("## " + headings.get(rule.at("/labels/severity").asText()));
+        }
     }
 }
