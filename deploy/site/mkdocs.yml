@@ -43,6 +43,7 @@ nav:
   - Install:
       - install.md
       - install/repositories.md
+      - install/ansible.md
       - install/install-other.md
       - install/containers.md
       - install/adopt.md
@@ -60,6 +61,8 @@ nav:
   - Operate:
       - operate/switchover.md
       - operate/restart.md
+      - operate/stop.md
+      - operate/maintenance.md
       - operate/operations.md
       - operate/members.md
       - operate/addresses.md
@@ -91,12 +94,13 @@ nav:
       - repair/rebuild-standby.md
       - repair/raft-log.md
       - repair/lost-majority.md
-      - repair/state-files.md
+      - repair/paused-primary.md
       - repair/table-files.md
       - repair/retained-data.md
   - Reference:
       - reference/clusterctl.md
       - reference/quorate-agent.md
+      - reference/equivalent-commands.md
       - reference/configuration.md
       - reference/backup-settings.md
       - reference/reserved-parameters.md
@@ -107,6 +111,8 @@ nav:
       - reference/http.md
       - reference/metrics.md
       - reference/files.md
+      - reference/state-files.md
+      - reference/size-limits.md
       - reference/time-limits.md
       - reference/conflicts.md
       - reference/storage-formats.md
