@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,8 +20,7 @@ class ManualArchiveCommandTest {
         Path segment = directory.resolve("segment");
         String command = Files.readAllLines(Path.of("../deploy/docs/backup/backup-repositories.md")).stream()
                 .filter(line -> line.contains("/srv/archive/%f"))
-                .findFirst()
-                .orElseThrow()
+                .collect(Collectors.joining(" "))
                 .replace("/srv/archive", archive.toString());
         assertThat(ArchiveCommand.destination(command, NAME))
                 .contains(archive.resolve(NAME).toString());
