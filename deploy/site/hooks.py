@@ -4,6 +4,7 @@ import json
 import os
 import posixpath
 import re
+import shutil
 import zipfile
 from pathlib import Path
 
@@ -29,7 +30,14 @@ def on_page_markdown(markdown, page, **_):
 
     markdown = re.sub(r"\[([^\[\]]*)\]\((\.\.[^)]*)\)", unlink_source_file, markdown)
     # Python-Markdown continues a numbered item only if the text is indented by four spaces.
-    return re.sub(r"(?m)^\d\. .*\n(?:\n|   .*\n)+", lambda item: item[0].replace("\n   ", "\n    ").rstrip() + "\n\n", markdown)
+    markdown = re.sub(r"(?m)^\d\. .*\n(?:\n|   .*\n)+", lambda item: item[0].replace("\n   ", "\n    ").rstrip() + "\n\n", markdown)
+    return re.sub(r"(?m)^( *)> \*\*Warning:\*\*(.*(?:\n\1>.*)*)", admonition, markdown)
+
+
+def admonition(quotation):
+    """Converts a warning, which the pages write as a quotation so that any Markdown viewer shows it."""
+    indent, text = quotation.groups()
+    return f"{indent}!!! warning\n\n{indent}   " + text.replace(f"\n{indent}>", f"\n{indent}   ")
 
 
 def on_post_page(html, page, **_):
@@ -46,8 +54,9 @@ def on_post_page(html, page, **_):
 
 
 def on_post_build(config, **_):
-    """Adds Mermaid, and a script with the search index and its worker, which a browser cannot fetch from files."""
+    """Adds the styles, Mermaid, and a script with the search index and its worker, which a browser cannot fetch from files."""
     site = Path(config["site_dir"])
+    shutil.copy(Path(__file__).with_name("manual.css"), site / "assets")
     with zipfile.ZipFile(os.environ["MERMAID_JAR"]) as jar:
         (version,) = zipfile.Path(jar, "META-INF/resources/webjars/mermaid/").iterdir()
         (site / "assets/mermaid.min.js").write_bytes((version / "dist/mermaid.min.js").read_bytes())

@@ -9,7 +9,12 @@ theme:
   name: material
   # The default fonts come from the internet.
   font: false
+extra_css:
+  - assets/manual.css
 markdown_extensions:
+  - admonition
+  - pymdownx.highlight:
+      pygments_lang_class: true
   - sane_lists
   - pymdownx.tasklist
   - toc:

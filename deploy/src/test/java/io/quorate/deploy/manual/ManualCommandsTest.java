@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,16 +21,14 @@ class ManualCommandsTest {
     private static final CommandLine CLUSTERCTL = parser(CommandModels.CLUSTERCTL);
     private static final CommandLine AGENT = parser(CommandModels.AGENT);
     private static final Set<String> AGENT_OPTIONS = Set.of("-h", "--help", "-V", "--version");
+    private static final Pattern SHELL_BLOCK = Pattern.compile("```sh\n(.*?)```", Pattern.DOTALL);
+    private static final int MAX_COLUMNS = 80;
 
     @Test
     void every_command_line_in_the_manual_is_valid() throws IOException {
-        List<Path> pages = new ArrayList<>(List.of(Path.of("../README.md")));
-        try (Stream<Path> files = Files.walk(Path.of("docs"))) {
-            files.filter(file -> file.toString().endsWith(".md")).sorted().forEach(pages::add);
-        }
         List<String> errors = new ArrayList<>();
         int calls = 0;
-        for (Path page : pages) {
+        for (Path page : pages()) {
             for (ShellCommands.Call call : ShellCommands.in(Files.readAllLines(page))) {
                 calls++;
                 errors(call).forEach(error -> errors.add(page + ":" + call.line() + ": " + error));
@@ -38,6 +37,20 @@ class ManualCommandsTest {
 
         assertThat(calls).isGreaterThan(100);
         assertThat(errors).isEmpty();
+    }
+
+    @Test
+    void commands_for_users_are_readable_without_scrolling() throws IOException {
+        for (Path page : pages()) {
+            if (!page.startsWith("docs/development")) {
+                assertThat(SHELL_BLOCK
+                                .matcher(Files.readString(page))
+                                .results()
+                                .flatMap(block -> block.group(1).stripIndent().lines()))
+                        .as("the commands of " + page)
+                        .noneMatch(line -> line.length() > MAX_COLUMNS);
+            }
+        }
     }
 
     @ParameterizedTest
@@ -72,6 +85,14 @@ class ManualCommandsTest {
             })
     void other_shell_syntax_is_accepted(String script) {
         assertThat(errorsIn(script)).isEmpty();
+    }
+
+    private static List<Path> pages() throws IOException {
+        List<Path> pages = new ArrayList<>(List.of(Path.of("../README.md")));
+        try (Stream<Path> files = Files.walk(Path.of("docs"))) {
+            files.filter(file -> file.toString().endsWith(".md")).sorted().forEach(pages::add);
+        }
+        return pages;
     }
 
     private static List<String> errorsIn(String script) {

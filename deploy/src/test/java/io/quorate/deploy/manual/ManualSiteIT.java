@@ -23,14 +23,18 @@ import org.junit.jupiter.api.io.TempDir;
 class ManualSiteIT {
     private static final Path DEPLOY =
             LocalCluster.SCRIPTS.resolve("..").toAbsolutePath().normalize();
-    private static final Map<String, String> SECTION_BY_QUERY = Map.of(
-            "unblock strict", "plan/durability.html#unblock-a-strict-cluster",
-            "replace a lost host", "operate/members.html#replace-a-lost-host",
-            "apply a minor update", "operate/upgrade-postgresql.html#minor-version-update",
-            "recover one table", "backup/restore-copy.html#recover-one-table",
-            "change an address", "operate/addresses.html",
-            "look up a message", "reference/problem-codes.html#look-up-a-message",
-            "wal_lost", "reference/problem-codes.html#wal_lost");
+    private static final Map<String, String> SECTION_BY_QUERY = Map.ofEntries(
+            Map.entry("unblock strict", "plan/durability.html#unblock-a-strict-cluster"),
+            Map.entry("replace a lost host", "operate/members.html#replace-a-lost-host"),
+            Map.entry("apply a minor update", "operate/upgrade-postgresql.html#minor-version-update"),
+            Map.entry("recover one table", "backup/restore-copy.html#recover-one-table"),
+            Map.entry("change an address", "operate/addresses.html"),
+            Map.entry("look up a message", "reference/problem-codes.html#look-up-a-message"),
+            Map.entry("edit-config", "operate/settings.html#where-each-setting-lives"),
+            Map.entry("maximum_lag_on_failover", "operate/settings.html#where-each-setting-lives"),
+            Map.entry("change replication password", "secure/security.html#change-the-replication-password"),
+            Map.entry("azure", "backup/backup-repositories.html#azure-and-google-cloud-storage"),
+            Map.entry("wal_lost", "reference/problem-codes.html#wal_lost"));
 
     @TempDir
     Path directory;
@@ -48,6 +52,13 @@ class ManualSiteIT {
                     () -> browser.run(
                                     "return ['.node', '.actor'].every(part => document.querySelector('.diagram svg ' + part))")
                             .asBoolean());
+
+            browser.open(site + "backup/restore.html");
+            assertThat(browser.run(
+                                    "return !!document.querySelector('li > .admonition.warning') && !document.querySelector('blockquote')")
+                            .asBoolean())
+                    .as("warnings are admonitions, also inside a step")
+                    .isTrue();
 
             assertThat(SECTION_BY_QUERY.entrySet()).allSatisfy(task -> {
                 String query = task.getKey();
