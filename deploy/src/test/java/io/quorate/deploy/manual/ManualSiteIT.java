@@ -30,8 +30,8 @@ class ManualSiteIT {
             Map.entry("recover one table", "backup/restore-copy.html#recover-one-table"),
             Map.entry("change an address", "operate/addresses.html"),
             Map.entry("look up a message", "reference/problem-codes.html#look-up-a-message"),
-            Map.entry("edit-config", "operate/settings.html#where-each-setting-lives"),
-            Map.entry("maximum_lag_on_failover", "operate/settings.html#where-each-setting-lives"),
+            Map.entry("edit-config", "operate/settings.html#where-each-setting-lives-patronis-edit-config"),
+            Map.entry("maximum_lag_on_failover", "operate/settings.html#where-each-setting-lives-patronis-edit-config"),
             Map.entry("change replication password", "secure/security.html#change-the-replication-password"),
             Map.entry("azure", "backup/backup-repositories.html#azure-and-google-cloud-storage"),
             Map.entry("wal_lost", "reference/problem-codes.html#wal_lost"));
