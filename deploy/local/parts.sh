@@ -76,6 +76,8 @@ version_parts() {
         case $postgres in
             "$main_version") tags='!slow' ;;
             13 | 19) tags='versions | !slow' ;;
+            # This is the last version in which the agent copies logical slots itself.
+            16) tags='versions | slots' ;;
             *) tags=versions ;;
         esac
         part "servers of PostgreSQL $postgres" "${only_servers[@]}" -Dgroups="$tags"

@@ -18,6 +18,7 @@ run_parts() {
     require_known_parts
     [[ $commit && ! $again ]] || rm -f "$project_root"/target/endurance-*.txt
     mkdir -p "$project_root/target/verify"
+    rm -f "$project_root/target/verify/report.txt"
     release_parts
     ((${#chosen_parts[@]} == 0)) || long_parts
     report | tee "$project_root/target/verify/report.txt"
@@ -65,7 +66,7 @@ part() {
         return
     fi
     files=$(files_of "$name")
-    rm -f "$files.result" "$files.tsv"
+    rm -f "$files".{result,tsv,log}
     tested=$(tested_commit) || tested=modified
     run_part "$@" || code=$?
     if ((code > 128)); then
@@ -78,6 +79,8 @@ part() {
     ((code == 0)) || worst_code=$code outcome=FAILED
     [[ $tested == "$commit" && $commit == "$(tested_commit)" ]] || tested=modified
     printf '%s\n' "$outcome $tested $((SECONDS - begun)) $(conditions)" >"$files.result"
+    # A repetition must not erase the evidence of a failure.
+    [[ $outcome == passed || ! -e $files.log ]] || cp "$files.log" "$files.failed-$tested.log"
 }
 
 run_part() {
@@ -124,7 +127,7 @@ count_tests() { if [[ -e $2.tsv ]]; then awk -v outcome="$1" '$1 == outcome { n+
 
 # Prints the last result of each part that has run, with its failed and skipped tests, and the verdict on the commit.
 report() {
-    local name files outcome tested seconds missing=0 total=0 row='%-7s %-9.8s %7s %7s %7s %7s  %s\n'
+    local name files outcome tested seconds missing=0 failed=0 total=0 row='%-7s %-9.8s %7s %7s %7s %7s  %s\n'
     # shellcheck disable=SC2059 # The heading and the rows share the format.
     printf "\nCommit %s, %s\n\n$row" "${commit:-none}" "$(conditions)" RESULT COMMIT SECONDS PASSED FAILED SKIPPED PART
     for name in "${names_of_parts[@]}"; do
@@ -135,13 +138,20 @@ report() {
         # shellcheck disable=SC2059
         printf "$row" "$outcome" "$tested" "$seconds" "$(count_tests passed "$files")" "$(count_tests failed "$files")" \
             "$(count_tests skipped "$files")" "$name"
+        if [[ $outcome != passed ]]; then
+            [[ $tested != "$commit" ]] || failed=$((failed + 1))
+        elif [[ -e $files.failed-$tested.log ]]; then
+            echo "          This part failed before on the same commit. Find the cause in ${files##*/}.failed-$tested.log."
+        fi
         [[ ! -e $files.tsv ]] || awk -F '\t' '$1 != "passed" { print "          " $1 ": " $3 ": " $4 }' "$files.tsv" | sort -u
     done
     for name in "${release_names[@]}"; do
         has_passed "$name" || missing=$((missing + 1))
     done
     printf '\nThese parts took %s minutes. The .tsv files in target/verify list all their tests.\n' "$((total / 60))"
-    if ((missing > 0)); then
+    if ((failed > 0)); then
+        echo "This commit is not fit for release: $failed of the parts failed on it."
+    elif ((missing > 0)); then
         echo "This commit is not known to be fit for release: $missing of the ${#release_names[@]} parts have not passed on it."
     elif ((${#arguments[@]} > 0)); then
         echo "All parts have passed, but only a run without Maven arguments shows that a commit is fit for release."

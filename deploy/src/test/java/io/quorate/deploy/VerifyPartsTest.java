@@ -55,6 +55,7 @@ class VerifyPartsTest {
                 [[ ! ${maven_wrapper-} ]] || echo "${maven_wrapper[*]} $*" >>wrapped
                 [[ -e fails && $* == *groups=simulation* ]] || return 0
                 printf 'failed\\t1\\tTwoIT.two\\ta lost row\\n' >>"$tests"
+                touch "${tests%.tsv}.log"
                 return "$(cat fails)"
             }
             tools='JDK 17'
@@ -130,8 +131,12 @@ class VerifyPartsTest {
                 .doesNotContain(FIT);
         ran();
 
-        assertThat(runAll("rm fails").output()).contains(FIT);
+        assertThat(runAll("rm fails").output()).contains(FIT, "This part failed before on the same commit");
         assertThat(ran()).singleElement().asString().contains("groups=simulation");
+
+        assertThat(runAll("chosen_parts=(operator); outcome_of_tests=failed").output())
+                .as("a part outside the tier fails")
+                .doesNotContain(FIT);
     }
 
     @Test

@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Simulates firewalls in front of PostgreSQL ports. Every invariant is checked after every event. */
 @ExtendWith(SuppressAgentLogs.class)
 @Tag("lengthy")
+@Tag("sampled")
 class BlockedPortTest {
     private static final long SECOND = 1000 * Dice.MS;
 
