@@ -19,7 +19,8 @@ final class Equivalents {
             "dsn", "'clusterctl uri'",
             "query", "psql with the output of 'clusterctl uri'",
             "flush", "'clusterctl schedule list' and 'clusterctl schedule cancel'",
-            "remove", "'clusterctl detach' for the cluster, or 'clusterctl member remove' for one node",
+            "remove",
+                    "'clusterctl detach' to stop the primary and hand its data over to you, or 'clusterctl member remove' for one node",
             "demote-cluster", "'clusterctl standby-cluster demote'",
             "promote-cluster", "'clusterctl standby-cluster promote'");
     private static final Map<String, String> OPTIONS =

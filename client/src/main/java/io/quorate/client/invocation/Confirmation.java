@@ -24,15 +24,10 @@ public final class Confirmation {
         if (options.isConfirmed() || options.isDryRun()) {
             return false;
         }
-        requireTerminal(invocation, command);
-        return true;
-    }
-
-    /** Throws a usage error if there is no terminal for a prompt. */
-    public static void requireTerminal(Invocation invocation, CommandLine command) {
         if (!invocation.shell().canPrompt()) {
             throw new ParameterException(command, "cannot ask for confirmation without a terminal: add --yes");
         }
+        return true;
     }
 
     /**

@@ -4,6 +4,7 @@ import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.TimeOfDay;
 import io.quorate.client.invocation.UsageException;
 import io.quorate.client.output.JsonText;
 import io.quorate.common.OperationKind;
@@ -107,14 +108,20 @@ final class OperationsWaitCommand implements Callable<Integer> {
         if (reply instanceof Outcome.Unreached || reply instanceof Outcome.Refused) {
             return new Outcome.Unknown<>(reply.obstacle().orElseThrow());
         }
-        // An automatic clone has no start time and no result, and must not get the result of an earlier reinit.
+        // The result of another run with this ID, earlier or later, says nothing about the awaited one.
         return reply.then(node -> node.getOperationResultsList().stream()
                 .filter(result -> result.getId().equals(id))
-                .filter(result -> awaited.stream()
-                        .allMatch(each -> each.startedAtMs() > 0 && each.startedAtMs() <= result.getStartedAtMs()))
+                .filter(result -> awaited.stream().allMatch(each -> each.startedAtMs() == result.getStartedAtMs()))
                 .findFirst()
-                .<Outcome<Optional<String>>>map(result ->
-                        new Outcome.Done<>(result.hasFailure() ? Optional.of(result.getFailure()) : Optional.empty()))
+                .<Outcome<Optional<String>>>map(result -> {
+                    if (awaited.isEmpty()) {
+                        invocation.progress(
+                                "clusterctl: " + id + " is not in progress; reporting the run that started at "
+                                        + TimeOfDay.clock(true).apply(result.getStartedAtMs()));
+                    }
+                    return new Outcome.Done<>(
+                            result.hasFailure() ? Optional.of(result.getFailure()) : Optional.empty());
+                })
                 .orElse(unknown));
     }
 

@@ -63,11 +63,16 @@ public final class SettingsChange {
 
         @Option(
                 names = {"-y", "--yes"},
-                description = "Do not prompt before a slot is dropped, backups end or archive_command is replaced.")
+                description =
+                        "Do not prompt before a slot is dropped, backups end or archive_command is replaced. Without a terminal, the command only warns.")
         boolean isConfirmed;
 
-        public boolean mayAsk() {
-            return !isConfirmed && !isDryRun;
+        /** Returns the options for a command that declares its own. */
+        public static Options of(boolean isDryRun, boolean mustAsk) {
+            Options options = new Options();
+            options.isDryRun = isDryRun;
+            options.isConfirmed = !mustAsk;
+            return options;
         }
 
         public boolean isDryRun() {
@@ -111,7 +116,7 @@ public final class SettingsChange {
         List<String> warnings = SettingsLosses.between(before, draft).stream()
                 .map(loss -> "this change " + loss)
                 .toList();
-        if (!Confirmation.acceptsWarnings(invocation, warnings, options.mayAsk())) {
+        if (!Confirmation.acceptsWarnings(invocation, warnings, !options.isConfirmed && !options.isDryRun)) {
             return ExitCode.REFUSED;
         }
         BackupLocation location = BackupLocation.of(draft.parameters());

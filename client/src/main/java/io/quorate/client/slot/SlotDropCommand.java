@@ -1,10 +1,16 @@
 package io.quorate.client.slot;
 
 import io.quorate.client.ClusterClient;
+import io.quorate.client.Outcome;
 import io.quorate.client.invocation.Confirmation;
+import io.quorate.client.invocation.ConfirmationOptions;
+import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.settings.SettingsChange;
 import io.quorate.client.settings.SettingsDraft;
+import io.quorate.proto.v1.CheckNodeReply;
+import io.quorate.proto.v1.ClusterStatus;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -18,7 +24,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         description = {
             "Drop a permanent replication slot on all nodes. Its consumer loses the changes that it has not read.",
-            "Drop any other slot in SQL, with pg_drop_replication_slot."
+            "A slot that is in use is dropped when its consumer disconnects; the command waits for that. Drop a slot that is not permanent in SQL, with pg_drop_replication_slot."
         },
         footer = "  clusterctl slot drop changes")
 final class SlotDropCommand implements Callable<Integer> {
@@ -31,7 +37,7 @@ final class SlotDropCommand implements Callable<Integer> {
     private String slot = "";
 
     @Mixin
-    private final SettingsChange.Options options = new SettingsChange.Options();
+    private final ConfirmationOptions steps = new ConfirmationOptions();
 
     SlotDropCommand(Invocation invocation) {
         this.invocation = invocation;
@@ -39,13 +45,29 @@ final class SlotDropCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        if (options.mayAsk()) {
-            Confirmation.requireTerminal(invocation, spec.commandLine());
-        }
+        boolean mustAsk = Confirmation.isNeeded(invocation, spec.commandLine(), steps);
         try (ClusterClient client = invocation.connect()) {
-            return new SettingsChange(invocation, spec.commandLine(), options)
-                    .run(client, kept -> SettingsDraft.of(kept.last()).withoutSlot(slot))
-                    .number();
+            ExitCode changed = new SettingsChange(
+                            invocation, spec.commandLine(), SettingsChange.Options.of(steps.isDryRun(), mustAsk))
+                    .run(client, kept -> SettingsDraft.of(kept.last()).withoutSlot(slot));
+            return changed != ExitCode.OK || steps.isDryRun()
+                    ? changed.number()
+                    : SlotCommand.awaitPrimary(invocation, client, status -> obstacle(client, status));
         }
+    }
+
+    private Optional<String> obstacle(ClusterClient client, ClusterStatus status) {
+        if (!(client.check(status, status.getPrimary(), SlotCommand.STATUS_TIMEOUT)
+                        instanceof Outcome.Done<CheckNodeReply> done)
+                || !done.value().hasServer()) {
+            return Optional.of("the primary has not reported its slots");
+        }
+        return done.value().getServer().getSlotsList().stream()
+                .filter(each -> each.getName().equals(slot))
+                .findFirst()
+                .map(each -> "slot " + slot
+                        + (each.getActive()
+                                ? " is in use, and is dropped when its consumer disconnects"
+                                : " still exists"));
     }
 }

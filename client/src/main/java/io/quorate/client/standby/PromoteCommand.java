@@ -127,7 +127,8 @@ final class PromoteCommand implements Callable<Integer> {
                     if (reply.getVerdict() == Verdict.VERDICT_NEEDS_CONFIRMATION) {
                         return isDryRun || !invocation.shell().canPrompt()
                                 ? runner.unchanged(
-                                        reply, "; make sure that the source stays off, and add --source-is-off")
+                                        reply,
+                                        "; make sure that the source stays off, and add --source-is-off or --confirm CLUSTER")
                                 : prompt(runner, reply);
                     }
                     return isDryRun || !RoleChangeRunner.isAccepted(reply)

@@ -21,7 +21,7 @@ class ConfirmationRuleTest {
     /** Whether these ask depends on the cluster's state, which their own tests provide. */
     private static final List<String> ASK_BEFORE_A_LOSS = entries("""
             policy set, access revoke, access rotate-ca, settings set, settings edit, settings restore, backup setup,
-            backup dumps, slot create, slot protect""");
+            backup dumps, slot protect""");
 
     private static final List<String> NEED_A_NAME = entries("declare-down, recover-quorum, standby-cluster promote");
 
@@ -31,7 +31,7 @@ class ConfirmationRuleTest {
             policy show, policy history, slot list, access list, reload, start, member list, member set, member add,
             member invite, member move, member replace, member remove, backup now, backup list, backup verify,
             retained list, pgbouncer setup, pgbouncer use, pgbouncer auth-sql, haproxy, uri, follow, support-bundle,
-            completion, version""");
+            completion, version, slot create""");
 
     private static List<String> entries(String text) {
         return List.of(text.split(",\\s+", -1));

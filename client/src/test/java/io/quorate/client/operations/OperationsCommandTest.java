@@ -90,7 +90,13 @@ class OperationsCommandTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"backup@n1, 1000, , 0", "backup@n1, 1000, disk full, 1", "backup@n1, 999, , 4", "dump@n1, 1000, , 4"})
+    @CsvSource({
+        "backup@n1, 1000, , 0",
+        "backup@n1, 1000, disk full, 1",
+        "backup@n1, 999, , 4",
+        "backup@n1, 1001, , 4",
+        "dump@n1, 1000, , 4"
+    })
     void wait_reports_the_result_of_the_awaited_operation_only_on_request(
             String id, long startedAtMs, @Nullable String failure, int exitCode) {
         ClusterStatus.Builder idle = Statuses.healthy().setOperations(OperationMessages.toProto(List.of()));

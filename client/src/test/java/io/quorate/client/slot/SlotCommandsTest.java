@@ -93,6 +93,14 @@ class SlotCommandsTest {
         assertThat(run("slot", "protect", "orders").out()).contains("no standby could take it over");
     }
 
+    @Test
+    void create_succeeds_only_when_the_primary_has_the_slot() {
+        report(slot(SlotCondition.SLOT_CONDITION_NOT_READY));
+
+        assertThat(run("slot", "create", "orders:app:pgoutput").status()).isZero();
+        assertThat(run("slot", "create", "other", "--timeout=1").status()).isEqualTo(ExitCode.OUTCOME_UNKNOWN.number());
+    }
+
     private static ClusterSlot.Builder slot(SlotCondition condition) {
         return ClusterSlot.newBuilder()
                 .setName("orders")

@@ -107,8 +107,9 @@ final class ServerCallsTest {
     void a_standby_that_commits_need_is_restarted_only_if_writes_may_wait() {
         agent.setCluster(healthy().sync(waitingFor(2, B, C)));
         assertThat(refusal(RESTART))
-                .isEqualTo("writes would block while node-b restarts: each commit needs 2 of node-b, node-c, and the"
-                        + " only others that are streaming are node-c (use --few-standbys to restart anyway)");
+                .isEqualTo(
+                        "writes would block while node-b restarts: each commit needs 2 of node-b, node-c, and the"
+                                + " only others that are streaming are node-c (use --few-standbys or --let-writes-wait to restart anyway)");
         agent.setCluster(healthy().sync(waitingFor(1, B, C)).silent(C));
         agent.setCluster(healthy().sync(waitingFor(1, B)));
         assertThat(refusal(RESTART)).contains("none of the others is streaming");
@@ -179,7 +180,7 @@ final class ServerCallsTest {
         agent.setCluster(healthy().sync(waitingFor(1, B)).without(C));
         assertThat(refusalToReinit(false))
                 .isEqualTo("the primary would have the only copy of the data until node-b is rebuilt:"
-                        + " use --few-standbys to proceed anyway");
+                        + " use --few-standbys or --last-copy to proceed anyway");
         agent.setCluster(healthy()
                 .sync(waitingFor(1, B, C))
                 .reports(StatusBuilder.standby("node-c", "node-a").leavesSync()));

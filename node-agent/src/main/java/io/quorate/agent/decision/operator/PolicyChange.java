@@ -154,7 +154,7 @@ public record PolicyChange(ClusterView view, ClusterSettings next, boolean mayWr
                         && !view.state().isFollowing()
                         && readyStandbys() < next.requiredStandbys(),
                 standbyShortage()
-                        + ", so durability strict would block all commits: repair the standbys, or add --few-standbys");
+                        + ", so durability strict would block all commits: repair the standbys, or add --few-standbys or --let-writes-wait");
     }
 
     private String standbyShortage() {

@@ -45,7 +45,8 @@ public final class ReinitPreflight {
                     server -> when(
                             others(server).isEmpty() && server.view().streamsFromPrimary(server.node()),
                             "the primary would have the only copy of the data until " + server.node() + " is rebuilt"
-                                    + describeOthers(server) + ": use --few-standbys to proceed anyway")));
+                                    + describeOthers(server)
+                                    + ": use --few-standbys or --last-copy to proceed anyway")));
 
     static final List<Conditions<?>> CONDITIONS = List.of(DATA, COPIES);
 
@@ -86,7 +87,7 @@ public final class ReinitPreflight {
                                                 .toList())
                                 < needed,
                 "writes would block until " + server.node()
-                        + " is rebuilt (durability strict): use --few-standbys to proceed anyway");
+                        + " is rebuilt (durability strict): use --few-standbys or --last-copy to proceed anyway");
     }
 
     private static List<Member> others(TargetServer server) {

@@ -91,6 +91,6 @@ public final class RestartPreflight {
                         + (others.isEmpty()
                                 ? "none of the others is streaming"
                                 : "the only others that are streaming are " + Wording.list(others))
-                        + " (use --few-standbys to restart anyway)");
+                        + " (use --few-standbys or --let-writes-wait to restart anyway)");
     }
 }

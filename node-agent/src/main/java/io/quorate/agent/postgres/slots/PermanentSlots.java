@@ -115,8 +115,8 @@ final class PermanentSlots {
                     recreated.getOrDefault(slot.name(), ""));
             Optional<String> loss =
                     slot.isLogical() ? checkLogical(session, slot, here, isNative, isNew, problems) : Optional.empty();
-            slots.add(loss.map(what ->
-                            healthy.with(Status.LOST, what + "; run 'clusterctl slot drop " + slot.name() + "'"))
+            slots.add(loss.map(what -> healthy.with(
+                            Status.LOST, what + "; run 'clusterctl settings set --remove-slot " + slot.name() + "'"))
                     .orElse(healthy));
         }
         return slots;

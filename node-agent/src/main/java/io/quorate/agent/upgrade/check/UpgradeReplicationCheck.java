@@ -85,7 +85,7 @@ final class UpgradeReplicationCheck {
         if (isStandby) {
             found.severe(loss + "drop the slot, and give the consumer a new copy of the data after the upgrade");
         } else {
-            found.obstacle(loss + "remove the slot first ('clusterctl slot drop', or"
+            found.obstacle(loss + "remove the slot first ('clusterctl settings set --remove-slot', or"
                     + " pg_drop_replication_slot), and give the consumer a new copy of the data after the upgrade");
         }
     }

@@ -372,7 +372,7 @@ class PermanentSlotsIT {
         assertThat(events)
                 .containsExactly(
                         "slot backup was re-created in epoch 4: WAL that its consumer has not received may have been removed",
-                        "slot changes has lost its position: its consumer has missed changes and needs a new copy of the data; run 'clusterctl slot drop changes'");
+                        "slot changes has lost its position: its consumer has missed changes and needs a new copy of the data; run 'clusterctl settings set --remove-slot changes'");
         assertThat(b.server().problems()).isEqualTo(events);
         assertThat(synchronizeOnB(VERSION, Optional.empty())).isEmpty();
 
