@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
         tools = {"haproxy", "iptables"})
 class BlockedPortIT {
     private static final Duration MAX_OUTAGE = Duration.ofSeconds(20);
-    private static final String DROP = "-A INPUT -i eth0 -p tcp --dport 5432 -j DROP";
+    private static final String DROP = NetworkedCluster.DROP_POSTGRES;
 
     @Test
     void three_data_nodes_fail_over_once_and_then_name_the_commands() throws IOException, SQLException {

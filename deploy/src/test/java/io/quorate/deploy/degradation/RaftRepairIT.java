@@ -7,8 +7,6 @@ import io.quorate.deploy.harness.ClusterShape;
 import io.quorate.deploy.harness.LocalCluster;
 import io.quorate.deploy.harness.ProgramRun;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -28,7 +26,7 @@ class RaftRepairIT {
             String primary = writeWithoutStandby(cluster);
             AgentLog log = AgentLog.of(cluster.node(primary));
             cluster.crash(primary, "host");
-            flipBit(cluster, primary);
+            cluster.files(primary).damageRaftLog();
 
             cluster.start(primary);
             cluster.awaitThat(
@@ -55,35 +53,35 @@ class RaftRepairIT {
                     .get(0);
             AgentLog log = AgentLog.of(cluster.node(node));
             cluster.crash(node, "host");
-            shell(cluster, node, "tar cf earlier.tar raft state/raft-marker state/initialised");
+            cluster.files(node).shell("tar cf earlier.tar raft state/raft-marker state/initialised");
             cluster.start(node);
             write(cluster);
             assertAllRows(cluster, log);
 
             cluster.crash(node, "host");
-            shell(cluster, node, "rm -r raft && tar xpf earlier.tar");
+            cluster.files(node).shell("rm -r raft && tar xpf earlier.tar");
             cluster.start(node);
             cluster.awaitThat("the node has repaired itself", TIMEOUT, () -> log.contains(REPAIRED));
             assertAllRows(cluster, log);
 
             cluster.crash(node, "host");
-            shell(cluster, node, "sed -i s/raft_incarnation=2/raft_incarnation=3/ state/initialised");
+            cluster.files(node).shell("sed -i s/raft_incarnation=2/raft_incarnation=3/ state/initialised");
             cluster.start(node);
             assertAllRows(cluster, log);
             assertThat(log.contains("restored from the Raft marker")).isTrue();
 
             cluster.crash(node, "host");
             assertThat(agent(cluster, node, "repair-raft").stderr()).contains("is not lost");
-            shell(cluster, node, "rm -r raft");
+            cluster.files(node).shell("rm -r raft");
             assertRefusesToStart(cluster, node, "'quorate-agent repair-raft'");
             agent(cluster, node, "repair-raft").checkedOutput();
             cluster.start(node);
             assertAllRows(cluster, log);
 
             cluster.crash(node, "host");
-            shell(cluster, node, "rm -r raft && tar xpf earlier.tar");
+            cluster.files(node).shell("rm -r raft && tar xpf earlier.tar");
             assertRefusesToStart(cluster, node, "member replace " + node);
-            flipBit(cluster, node);
+            cluster.files(node).damageRaftLog();
             assertRefusesToStart(cluster, node, "with Raft incarnation 1");
         }
     }
@@ -94,7 +92,7 @@ class RaftRepairIT {
             write(cluster);
             AgentLog log = AgentLog.of(cluster.node("n1"));
             cluster.crash("n1", "host");
-            flipBit(cluster, "n1");
+            cluster.files("n1").damageRaftLog();
             assertRefusesToStart(cluster, "n1", "recover-quorum --damaged n1");
 
             agent(cluster, "n1", "recover-quorum", "--damaged=n1", "--confirm=local")
@@ -104,7 +102,7 @@ class RaftRepairIT {
             assertAllRows(cluster, log);
 
             cluster.crash("n1", "host");
-            shell(cluster, "n1", "rm -r raft && truncate -s 20 state/initialised");
+            cluster.files("n1").shell("rm -r raft && truncate -s 20 state/initialised");
             assertRefusesToStart(cluster, "n1", "'quorate-agent repair-raft'");
             agent(cluster, "n1", "repair-raft").checkedOutput();
             assertRefusesToStart(cluster, "n1", "recover-quorum --damaged n1");
@@ -122,7 +120,7 @@ class RaftRepairIT {
             String standby = cluster.dataNamesExcept(primary).get(0);
             AgentLog log = AgentLog.of(cluster.node(primary));
             cluster.crashHosts(List.of(primary, WITNESS));
-            shell(cluster, primary, "rm -r raft");
+            cluster.files(primary).shell("rm -r raft");
             agent(cluster, primary, "repair-raft").checkedOutput();
 
             agent(cluster, standby, "recover-quorum", "--lost=" + WITNESS, "--damaged=" + primary, "--confirm=local")
@@ -151,13 +149,6 @@ class RaftRepairIT {
 
     static void write(LocalCluster cluster) {
         cluster.succeed("psql", "-c", "CREATE TABLE kept AS SELECT generate_series(1, 300)");
-    }
-
-    private static void flipBit(LocalCluster cluster, String node) throws IOException {
-        Path segment = cluster.node(node).resolve(shell(cluster, node, "ls raft/*/current/log_inprogress_*"));
-        byte[] content = Files.readAllBytes(segment);
-        content[20] ^= 1;
-        Files.write(segment, content);
     }
 
     static void assertRefusesToStart(LocalCluster cluster, String node, String message) {
@@ -192,10 +183,5 @@ class RaftRepairIT {
 
     static ProgramRun agent(LocalCluster cluster, String node, String command, String... options) {
         return cluster.agent(cluster.node(node).resolve("quorate-agent.yaml"), command, options);
-    }
-
-    static String shell(LocalCluster cluster, String node, String script) {
-        return cluster.succeed("/bin/sh", "-c", "cd '" + cluster.node(node) + "' && " + script)
-                .checkedOutput();
     }
 }

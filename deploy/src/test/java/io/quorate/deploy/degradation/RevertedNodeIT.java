@@ -1,13 +1,11 @@
 package io.quorate.deploy.degradation;
 
-import static io.quorate.deploy.degradation.RaftRepairIT.shell;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.quorate.deploy.harness.AgentLog;
 import io.quorate.deploy.harness.ClusterShape;
 import io.quorate.deploy.harness.ClusterStatus;
-import io.quorate.deploy.harness.DataIncarnation;
 import io.quorate.deploy.harness.LocalCluster;
 import java.io.IOException;
 import java.time.Duration;
@@ -50,7 +48,7 @@ class RevertedNodeIT {
             snapshot(cluster, node);
             write(cluster);
             cluster.crash(node, "host");
-            revert(cluster, node);
+            cluster.files(node).revert();
             boot(cluster, node);
 
             assertRowsEverywhere(cluster);
@@ -66,7 +64,7 @@ class RevertedNodeIT {
             String primary = primaryOtherThan(node, cluster);
             write(cluster);
             cluster.crashHosts(List.of(primary, node));
-            revert(cluster, node);
+            cluster.files(node).revert();
             AgentLog log = boot(cluster, node);
 
             cluster.await(
@@ -90,7 +88,7 @@ class RevertedNodeIT {
             snapshot(cluster, standby);
             write(cluster);
             cluster.crashHosts(cluster.names());
-            revert(cluster, standby);
+            cluster.files(standby).revert();
             boot(cluster, cluster.shape.witness().orElseThrow());
             boot(cluster, standby);
 
@@ -115,7 +113,7 @@ class RevertedNodeIT {
             String intact = primaryOtherThan(node, cluster);
             write(cluster);
             cluster.crashHosts(List.of(intact, node));
-            revert(cluster, node);
+            cluster.files(node).revert();
             boot(cluster, stale);
             AgentLog reverted = boot(cluster, node);
             Predicate<ClusterStatus> isWritable = now -> now.established().isPresent()
@@ -232,24 +230,14 @@ class RevertedNodeIT {
     /** Copies the files of a frozen host. */
     private static void snapshot(LocalCluster cluster, String node) {
         cluster.succeed("freeze", node, "host");
-        shell(
-                cluster,
-                node,
-                "mkdir snapshot && for each in data raft state; do [ ! -e $each ] || cp -a $each snapshot; done");
+        cluster.files(node).snapshot();
         cluster.succeed("thaw", node);
         cluster.awaitHealthy(TIMEOUT);
     }
 
-    private static void revert(LocalCluster cluster, String node) throws IOException {
-        shell(cluster, node, "rm -rf data raft state && mv snapshot/* . && rmdir snapshot");
-        if (cluster.shape.dataNames().contains(node)) {
-            DataIncarnation.carryOver(cluster.node(node));
-        }
-    }
-
     private static AgentLog boot(LocalCluster cluster, String node) {
         AgentLog log = AgentLog.of(cluster.node(node));
-        shell(cluster, node, "echo earlier boot | tee raft/*/last-run");
+        cluster.files(node).forgetBoot();
         cluster.run("start", node);
         return log;
     }

@@ -112,6 +112,13 @@ public record ClusterStatus(JsonNode json) {
                 .anyMatch(problem -> problem.path("code").asText().equals(code.id()));
     }
 
+    /** Returns true if a problem of the node has the code. */
+    public boolean hasProblemOf(String node, ProblemCode code) {
+        return stream(json.path("problems"))
+                .anyMatch(problem -> problem.path("code").asText().equals(code.id())
+                        && problem.path("node").asText().equals(node));
+    }
+
     /** Returns true if a problem with the given code mentions the text. */
     public boolean hasProblem(String code, String text) {
         return stream(json.path("problems"))

@@ -264,6 +264,10 @@ public final class LocalCluster implements ObservedCluster, AutoCloseable {
         return new NodeProcesses(data(name));
     }
 
+    public NodeFiles files(String name) {
+        return new NodeFiles(node(name));
+    }
+
     public GuardProcesses guards(String name) {
         return new GuardProcesses(node(name).resolve("lease"));
     }
@@ -390,17 +394,6 @@ public final class LocalCluster implements ObservedCluster, AutoCloseable {
         List<String> command = new ArrayList<>(List.of(SCRIPTS.resolve(script).toString()));
         command.addAll(List.of(arguments));
         return ProgramRun.of(environment, limit, command);
-    }
-
-    /** Starts a script from {@code deploy/local} in the background, with both output streams combined. */
-    public Process begin(String script, List<String> arguments) throws IOException {
-        ProcessBuilder builder = new ProcessBuilder(SCRIPTS.resolve(script).toString());
-        builder.command().addAll(arguments);
-        builder.environment().keySet().retainAll(List.of("PATH"));
-        builder.environment().putAll(environment);
-        return builder.redirectInput(Path.of("/dev/null").toFile())
-                .redirectErrorStream(true)
-                .start();
     }
 
     public ProgramRun succeed(String script, String... arguments) {

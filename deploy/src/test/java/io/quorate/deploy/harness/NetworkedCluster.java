@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,6 +29,10 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
 
     public static final List<String> NAMES = ClusterShape.ofData(3).names();
     public static final int POSTGRES = 5432;
+
+    /** The arguments of {@link NodeNetwork#iptables} that block a node's PostgreSQL port for all other hosts. */
+    public static final String DROP_POSTGRES = "-A INPUT -i eth0 -p tcp --dport " + POSTGRES + " -j DROP";
+
     private static final int RAFT = 7400;
     private static final int API = 7401;
     private static final Duration COMMAND = Duration.ofSeconds(60);
@@ -38,6 +43,7 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
     private final AgentHome home;
     private final ClusterShape shape;
     private final Map<String, String> sites;
+    private final Map<String, String> settings = new HashMap<>();
     private final String login;
     private final Path binaries = LocalCluster.postgresPrograms();
     private final Runnable onExit = this::removeOnExit;
@@ -81,21 +87,33 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
      */
     public static NetworkedCluster up(ClusterShape shape, Map<String, String> sites, int roundTrip, int jitter)
             throws IOException {
-        return up(shape, sites, roundTrip, jitter, Optional.empty());
+        return up(shape, sites, roundTrip, jitter, Optional.empty(), Map.of());
     }
 
     /** Creates and starts a cluster that supports {@link NodeNetwork#delayFlushes}. */
     public static NetworkedCluster up(ClusterShape shape, SlowFlushes flushes) throws IOException {
-        return up(shape, Map.of(), 0, 0, Optional.of(flushes));
+        return up(shape, flushes, Map.of());
+    }
+
+    /** Works like the previous method, with agent settings that are keyed by environment variable name. */
+    public static NetworkedCluster up(ClusterShape shape, SlowFlushes flushes, Map<String, String> settings)
+            throws IOException {
+        return up(shape, Map.of(), 0, 0, Optional.of(flushes), settings);
     }
 
     private static NetworkedCluster up(
-            ClusterShape shape, Map<String, String> sites, int roundTrip, int jitter, Optional<SlowFlushes> flushes)
+            ClusterShape shape,
+            Map<String, String> sites,
+            int roundTrip,
+            int jitter,
+            Optional<SlowFlushes> flushes,
+            Map<String, String> settings)
             throws IOException {
         UnpackedPrograms programs = UnpackedPrograms.ofThisRun();
         NodeNetwork network = NodeNetwork.of(shape.names());
         flushes.ifPresent(network::preload);
         NetworkedCluster cluster = new NetworkedCluster(programs, network, shape, sites);
+        cluster.settings.putAll(settings);
         try {
             network.divide(roundTrip == 0 ? Map.of() : sites, roundTrip, jitter, cluster.home.directory());
             cluster.bootstrap(shape.isEager());
@@ -202,10 +220,11 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
     }
 
     private void succeed(List<String> command) {
-        Map<String, String> environment = Map.of(
+        Map<String, String> environment = new HashMap<>(settings);
+        environment.putAll(Map.of(
                 "HOME", home.directory().toString(),
                 "LANG", "C.UTF-8",
-                "JAVA_HOME", requireNonNull(System.getProperty("java.home")));
+                "JAVA_HOME", requireNonNull(System.getProperty("java.home"))));
         ProgramRun run = ProgramRun.of(environment, COMMAND, command);
         if (run.exitCode() != 0) {
             throw new AssertionError(command + ": " + run.output());
@@ -253,7 +272,15 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
 
     /** Runs a command line on a node as its server's user, with the packaged programs. Returns the output. */
     public String shell(String name, String line) {
-        Map<String, String> environment = Map.of(
+        return ProgramRun.of(
+                        shellEnvironment(name),
+                        COMMAND,
+                        network.on(name, ServerAccount.command(List.of("sh", "-c", line))))
+                .checkedOutput();
+    }
+
+    private Map<String, String> shellEnvironment(String name) {
+        return Map.of(
                 "PG_CLUSTER_CONF_ROOT",
                 "/nonexistent",
                 "PATH",
@@ -270,8 +297,6 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
                 "on",
                 "PGHOST",
                 node(name).resolve("state/postgres/socket").toString());
-        return ProgramRun.of(environment, COMMAND, network.on(name, ServerAccount.command(List.of("sh", "-c", line))))
-                .checkedOutput();
     }
 
     /** Runs a statement as the superuser in the database app. */
@@ -299,6 +324,19 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
         ProcessHandle.of(new NodeProcesses(data(name)).postmaster())
                 .orElseThrow()
                 .destroyForcibly();
+    }
+
+    /** Starts the packaged clusterctl with the node's certificate and Unix socket. Both output streams are combined. */
+    public Process beginClusterctl(String name, List<String> arguments) throws IOException {
+        ProcessBuilder builder =
+                new ProcessBuilder(programs().resolve("bin/clusterctl").toString());
+        builder.command().addAll(arguments);
+        builder.environment().clear();
+        builder.environment().putAll(shellEnvironment(name));
+        builder.environment().put("CLUSTERCTL_ENDPOINTS", addresses(shape.names(), API));
+        return builder.redirectInput(Path.of("/dev/null").toFile())
+                .redirectErrorStream(true)
+                .start();
     }
 
     public ProgramRun clusterctl(String... arguments) {

@@ -5,13 +5,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 
@@ -275,11 +278,7 @@ public final class NodeNetwork implements AutoCloseable {
     @Override
     public void close() {
         for (String node : nodes) {
-            Awaitility.await("no process is left on " + node).atMost(COMMAND).until(() -> {
-                List<Long> pids = pids(node);
-                pids.forEach(pid -> NodeProcesses.signal("KILL", pid));
-                return pids.isEmpty();
-            });
+            kill(node);
             tryIp("netns", "del", namespace(node));
         }
         pids(SWITCH).forEach(pid -> NodeProcesses.signal("KILL", pid));
@@ -290,6 +289,36 @@ public final class NodeNetwork implements AutoCloseable {
         if (left.contains(id)) {
             throw new AssertionError("could not remove all parts of network " + id + ": " + left);
         }
+    }
+
+    /** Suspends all processes of the host, including those that are started meanwhile. */
+    public void freeze(String node) {
+        Set<Long> suspended = new HashSet<>();
+        for (List<Long> pids = pids(node); suspended.addAll(pids); pids = pids(node)) {
+            signal("STOP", pids);
+        }
+    }
+
+    public void thaw(String node) {
+        signal("CONT", pids(node));
+    }
+
+    /** Kills all processes of the host. They are suspended first, so that none reacts to the exit of another. */
+    public void kill(String node) {
+        freeze(node);
+        Awaitility.await("no process is left on " + node).atMost(COMMAND).until(() -> {
+            List<Long> pids = pids(node);
+            signal("KILL", pids);
+            return pids.isEmpty();
+        });
+    }
+
+    /** Ignores the exit code, because a process may have exited since it was listed. */
+    private static void signal(String signal, List<Long> pids) {
+        run(List.of(
+                "sh",
+                "-c",
+                "kill -s " + signal + pids.stream().map(pid -> " " + pid).collect(Collectors.joining())));
     }
 
     /** Returns the PIDs of all processes on the node's host, or an empty list if the host does not exist. */

@@ -1,6 +1,6 @@
 package io.quorate.deploy.maintenance;
 
-import io.quorate.deploy.harness.LocalCluster;
+import io.quorate.deploy.harness.NetworkedCluster;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -23,8 +23,8 @@ final class TypedCommand {
      */
     record Result(String line, int exitCode, String output, Duration longestSilence) {}
 
-    TypedCommand(LocalCluster cluster, String line) throws IOException {
-        process = cluster.begin("clusterctl", List.of(line.split(" ", -1)));
+    TypedCommand(NetworkedCluster cluster, String node, String line) throws IOException {
+        process = cluster.beginClusterctl(node, List.of(line.split(" ", -1)));
         result = CompletableFuture.supplyAsync(() -> read(line), task -> new Thread(task, "clusterctl").start());
     }
 
