@@ -64,6 +64,10 @@ public final class UnreachablePrimary {
 
     /** Returns true if the probes for the given request could still lead to {@link #shouldGiveWay}. */
     public static boolean awaitsProbes(NodeView view, long request) {
+        if (mayGiveWay(view) && PortEvidence.seemsBlocked(others(view), view.self())) {
+            // The successor or the second observer may be silent for a moment.
+            return true;
+        }
         return successor(view)
                 .filter(next -> PortEvidence.reporting(
                                         others(view),
@@ -91,13 +95,15 @@ public final class UnreachablePrimary {
 
     /** Returns the standby that the others would elect without this node's promise, if giving way is allowed. */
     private static Optional<NodeId> successor(NodeView view) {
+        return mayGiveWay(view) ? FactEvaluation.successor(view) : Optional.empty();
+    }
+
+    private static boolean mayGiveWay(NodeView view) {
         ClusterState state = view.state();
-        boolean isAllowed =
-                view.memory().ports().filter(own -> own.gaveWay().isEmpty()).isPresent()
-                        && !state.activeSettings().isAsync()
-                        && !state.settings().isAsync()
-                        && !state.pause().blocksLeaseChanges();
-        return isAllowed ? FactEvaluation.successor(view) : Optional.empty();
+        return view.memory().ports().filter(own -> own.gaveWay().isEmpty()).isPresent()
+                && !state.activeSettings().isAsync()
+                && !state.settings().isAsync()
+                && !state.pause().blocksLeaseChanges();
     }
 
     private static ClusterView others(NodeView view) {

@@ -92,6 +92,17 @@ class BlockedPortTest {
         assertThat(SwitchoverPreflight.check(view(), Optional.of(old.id()))).isInstanceOf(Preflight.Refused.class);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {4, 5, 6, 7})
+    void a_blocked_primary_keeps_its_standbys_while_one_of_their_agents_is_briefly_silent(int secondsAfterBlock) {
+        Host old = start(false, Durability.QUORUM, 0);
+        block(old, PortFilter.DROP);
+        run(secondsAfterBlock);
+        other(old, 0).restartAgent(2 * SECOND);
+
+        assertThat(runUntil(30, () -> isReplaced(old))).isTrue();
+    }
+
     @Test
     void a_blocked_standby_is_not_elected_although_it_has_the_most_wal() {
         Host old = start(false, Durability.QUORUM);
@@ -219,6 +230,10 @@ class BlockedPortTest {
     }
 
     private Host start(boolean hasWitness, Durability durability) {
+        return start(hasWitness, durability, 3);
+    }
+
+    private Host start(boolean hasWitness, Durability durability, int clients) {
         ClusterProfile usual = ClusterProfile.defaults(3);
         ClusterSettings timing = usual.settings();
         ClusterSettings settings = new ClusterSettings(
@@ -235,7 +250,7 @@ class BlockedPortTest {
         new Nemesis(world).useFormat(ClusterState.FORMAT_VERSION);
         world.hosts().forEach(Host::startAgent);
         assertThat(runUntil(60, () -> SimulationRun.isHealthy(world))).isTrue();
-        new Clients(world, world.dice().split()).begin(3);
+        new Clients(world, world.dice().split()).begin(clients);
         run(5);
         return holder();
     }
