@@ -669,7 +669,6 @@
             <configuration>
               <systemPropertyVariables>
                 <simulation.seeds>5</simulation.seeds>
-                <revert.runs>4</revert.runs>
                 <sites.runs>5</sites.runs>
                 <standby.runs>2</standby.runs>
                 <sync.seeds>50</sync.seeds>

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Reverts whole nodes. {@code -Drevert.runs} sets the number of runs, and {@code -Dsimulation.seed} replaces the fixed seeds. */
 @ExtendWith(SuppressAgentLogs.class)
-@Tag("sampled")
+@Tag("lengthy")
 class RevertSimulationTest {
     private static final int RUNS = Integer.getInteger("revert.runs", 16);
 
