@@ -3,6 +3,7 @@ package io.quorate.agent.decision;
 import io.quorate.agent.decision.sync.StandbySelection;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeRole;
+import io.quorate.agent.observation.NodeState;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.consensus.command.ClusterCommand.ExpireLease;
@@ -50,7 +51,8 @@ record PredictedPromises(ClusterView now) implements PromiseSource {
 
     @Override
     public Optional<Promise> promise(NodeStatus status) {
-        if (!isInRecovery(status) || !Eligibility.serverObstacles(now, status).isEmpty()) {
+        if (!isUsableStandby(status)
+                || !Eligibility.serverObstacles(now, status).isEmpty()) {
             return Optional.empty();
         }
         Optional<WalPosition> held =
@@ -71,7 +73,7 @@ record PredictedPromises(ClusterView now) implements PromiseSource {
     @Override
     public Obstacle missing(NodeStatus status) {
         NodeId node = status.node();
-        if (!isInRecovery(status)) {
+        if (!isUsableStandby(status)) {
             String state = Wording.word(status.state()).replace('_', ' ');
             return predicted(node + " could not make an election promise now, because its state is " + state);
         }
@@ -92,7 +94,8 @@ record PredictedPromises(ClusterView now) implements PromiseSource {
         return Obstacle.blocking(Eligibility.NOT_PROMISED, message);
     }
 
-    private static boolean isInRecovery(NodeStatus status) {
-        return status.role() == NodeRole.STANDBY;
+    /** At the start of a clone, the old server still runs, but it is about to be replaced. */
+    private static boolean isUsableStandby(NodeStatus status) {
+        return status.role() == NodeRole.STANDBY && status.state() != NodeState.CLONING;
     }
 }

@@ -33,6 +33,15 @@ class DamagedNodeTest {
     }
 
     @Test
+    void a_node_that_is_being_cloned_is_not_predicted_to_win_while_its_old_server_still_runs() {
+        ClusterView view = cluster()
+                .reports(DiskSwitchoverTest.standby("node-b").state(NodeState.CLONING))
+                .view();
+
+        assertThat(Candidacy.of(view).candidates()).extracting(Promise::node).containsExactly(C);
+    }
+
+    @Test
     void more_wal_outranks_damage() {
         ClusterView view = cluster(HealthCondition.DATA_DAMAGED)
                 .reports(DiskSwitchoverTest.standby("node-c")
