@@ -256,8 +256,9 @@ class ArchiveCatchUpIT {
         b.done(b.server().stopFast(LIMIT));
         writeRecord(200);
         removeWal(a, b);
-        startCatchUp("echo no route for %f %p; exit 255");
-        servers.await(() -> b.server().problems().toString().contains("no route for"), () -> "the error is shown");
+        // Arguments other than paths are masked in the error, because they may be secrets.
+        startCatchUp("echo /no/route %f %p; exit 255");
+        servers.await(() -> b.server().problems().toString().contains("/no/route"), () -> "the error is shown");
         assertThat(query().verdict()).isNotEqualTo(Verdict.WAL_GONE);
 
         configure(b, copy);
