@@ -54,7 +54,7 @@ release_parts() {
 # Together with the quick tests, these parts run each test that is not slow. .ci/run names each of them.
 parts_for_every_change() {
     local rest=-Dexcluded.integration-tests=slow,quick
-    QUORATE_LOCAL_STYLE=here builds=yes goals='test-compile spotless:check' part "every change: style"
+    QUORATE_LOCAL_STYLE=here builds=yes goals='test-compile spotless:check' part "every change: style" -T2
     # With -Dit.test, the model would be checked even if it has not changed.
     part "every change: components" -pl node-agent,client -am -Psample -Dincluded.unit-tests=lengthy -Dexcluded.unit-tests=slow "$rest"
     part "every change: real nodes" "${only_real_nodes[@]}" "$rest"

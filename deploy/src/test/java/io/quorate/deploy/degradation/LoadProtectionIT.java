@@ -38,6 +38,7 @@ class LoadProtectionIT {
                 .isEqualTo(!isProtected);
     }
 
+    @Tag("slow")
     @Test
     void a_server_that_shares_the_agents_group_is_reported_and_moved_to_its_own(Incident incident) throws IOException {
         Needs.require(LocalCluster.hasControlGroups(), "permission to create control groups");

@@ -15,8 +15,6 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** Starts the stopped clusters of the released versions with the current agents, and checks that nothing they stored is lost. */
 @Tag("upgrade")
@@ -28,6 +26,7 @@ class ReleasedClusterIT {
     private static final String ROWS = "SELECT count(*) FROM keep";
     private static final String RELEASED_BACKUP = "20261227-085800F";
 
+    @Tag("slow")
     @Test
     void the_cluster_of_e4f5f91_opens_with_all_its_data() throws IOException {
         try (ReleasedCluster cluster = ReleasedCluster.unpack("e4f5f91")) {
@@ -47,6 +46,7 @@ class ReleasedClusterIT {
         }
     }
 
+    @Tag("slow")
     @Test
     void the_cluster_of_d5d084c2_opens_keeps_its_interface_and_is_restored_from_its_repository() throws IOException {
         try (ReleasedCluster cluster = ReleasedCluster.unpack("d5d084c2")) {
@@ -85,10 +85,18 @@ class ReleasedClusterIT {
         }
     }
 
-    @ParameterizedTest
-    @CsvSource({"136a7c00, 20261230-023749F, 20261230-023755F", "65bcf0be, 20270101-081022F, 20270101-081040F"})
-    void a_later_cluster_opens_with_its_policy_and_backups_and_keeps_its_interface(
-            String version, String firstBackup, String secondBackup) throws IOException {
+    @Tag("slow")
+    @Test
+    void the_cluster_of_136a7c00_opens_with_its_policy_and_backups_and_keeps_its_interface() throws IOException {
+        assertOpens("136a7c00", "20261230-023749F", "20261230-023755F");
+    }
+
+    @Test
+    void the_cluster_of_65bcf0be_opens_with_its_policy_and_backups_and_keeps_its_interface() throws IOException {
+        assertOpens("65bcf0be", "20270101-081022F", "20270101-081040F");
+    }
+
+    private static void assertOpens(String version, String firstBackup, String secondBackup) throws IOException {
         try (ReleasedCluster cluster = ReleasedCluster.unpack(version)) {
             cluster.succeed("up", STARTUP_TIMEOUT);
 

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Replaces the agents of a released version one by one while a client writes. Each version is built from its commit once. */
+@Tag("slow")
 @Tag("upgrade")
 class RollingUpgradeIT {
     private static final String LATEST_RELEASE = "65bcf0be";
@@ -64,7 +65,6 @@ class RollingUpgradeIT {
         }
     }
 
-    @Tag("slow")
     @Test
     void agents_without_the_pool_role_reject_its_certificates() throws IOException {
         try (LocalCluster cluster =
@@ -86,7 +86,6 @@ class RollingUpgradeIT {
         }
     }
 
-    @Tag("slow")
     @Test
     void clients_notice_one_switchover_and_the_next_format_waits_for_the_last_agent() throws IOException, SQLException {
         Path released = ReleasedPrograms.build(FIRST_RELEASE, folder);
@@ -130,7 +129,6 @@ class RollingUpgradeIT {
         }
     }
 
-    @Tag("slow")
     @Test
     void backups_continue_while_old_and_new_agents_run_side_by_side() throws IOException, SQLException {
         Path released = ReleasedPrograms.build(RELEASE_WITH_BACKUPS, folder);
@@ -170,7 +168,6 @@ class RollingUpgradeIT {
         }
     }
 
-    @Tag("slow")
     @Test
     void a_held_format_allows_a_downgrade_after_all_agents_have_been_upgraded() throws IOException {
         Path released = ReleasedPrograms.build(RELEASE_WITH_BACKUPS, folder);
@@ -206,7 +203,6 @@ class RollingUpgradeIT {
         }
     }
 
-    @Tag("slow")
     @Test
     void the_subscriber_of_a_permanent_slot_misses_nothing() throws IOException, SQLException {
         try (LocalCluster cluster =
@@ -254,7 +250,6 @@ class RollingUpgradeIT {
     }
 
     /** The released client recognizes a forced failover only by the start of its stored reason. */
-    @Tag("slow")
     @Test
     void the_released_clusterctl_reports_a_forced_failover_of_new_agents() throws IOException {
         Path clusterctl =

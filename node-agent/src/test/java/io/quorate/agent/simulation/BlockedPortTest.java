@@ -135,6 +135,7 @@ class BlockedPortTest {
         assertThat(runUntil(10, old.postgres()::isWritable)).isTrue();
     }
 
+    @Tag("slow")
     @Test
     void the_next_primary_gives_way_only_after_ten_minutes() {
         Host first = start(false, Durability.STRICT);

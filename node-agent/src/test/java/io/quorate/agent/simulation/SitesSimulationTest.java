@@ -164,6 +164,7 @@ class SitesSimulationTest {
         }
     }
 
+    @Tag("slow")
     @Test
     void read_replicas_do_not_lengthen_a_failover_and_add_messages_linearly() {
         List<Cost> costs = Stream.of(0, 10, 20).map(SitesSimulationTest::cost).toList();
