@@ -42,6 +42,7 @@ record BestResponseQuery<Q, P>(MethodDescriptor<Q, P> method, Function<P, Status
                         .message()
                         .ifPresentOrElse(responses::add, () -> failures.add(end.endpoint() + ": " + end.reason()));
             }
+            inquiry.outstanding().forEach(endpoint -> failures.add(endpoint + ": timed out waiting for a response"));
         }
         return responses.stream()
                 .max(Comparator.comparing(this::isConfirmed).thenComparingInt(size))

@@ -139,7 +139,7 @@ public final class BackupSetupCommand implements Callable<Integer> {
                     spec.commandLine(), "--proof is the former name of --verify: specify only --verify");
         }
         try (ClusterClient client = invocation.connect()) {
-            Outcome<ClusterStatus> status = invocation.statusFirst(client, QUERY_TIMEOUT);
+            Outcome<ClusterStatus> status = invocation.statusBeforeChange(client, QUERY_TIMEOUT);
             return invocation.report(status, known -> setUp(client, known)).number();
         }
     }

@@ -238,6 +238,11 @@ public final class Invocation {
         return client.status(options.timeout == null ? whole : whole.dividedBy(2), whole);
     }
 
+    /** Works like {@link #statusFirst}, but waits for a first response as long as the change would wait for a coordinator. */
+    public Outcome<ClusterStatus> statusBeforeChange(ClusterClient client, Duration enough) {
+        return options.timeout == null ? client.status(enough, Patience.STANDARD) : statusFirst(client, enough);
+    }
+
     /** Restarts the clock for {@code --timeout}, so that the time spent at a prompt or in an editor does not count. */
     public void restartClock() {
         clock = Timeouts.of(Duration.ZERO);

@@ -49,8 +49,8 @@ final class PrimaryChangeRunner {
         if (!Confirmation.isNeeded(invocation, command, options)) {
             return Optional.empty();
         }
-        ExitCode code =
-                invocation.report(invocation.statusFirst(client, STATUS_TIMEOUT), status -> ask(question, status));
+        ExitCode code = invocation.report(
+                invocation.statusBeforeChange(client, STATUS_TIMEOUT), status -> ask(question, status));
         return code == ExitCode.OK ? Optional.empty() : Optional.of(code);
     }
 

@@ -2,6 +2,7 @@ package io.quorate.client.recovery;
 
 import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
+import io.quorate.client.Patience;
 import io.quorate.client.RecoveryPlan;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
@@ -71,7 +72,7 @@ public final class RecoverQuorumCommand implements Callable<Integer> {
                     spec.commandLine(),
                     "--yes is not enough: add --confirm with the name of the cluster, or omit --yes to see the plan");
         }
-        Duration timeout = invocation.timeout(STATUS_TIMEOUT);
+        Duration timeout = invocation.timeout(Patience.STANDARD);
         try (ClusterClient client = invocation.connect()) {
             return invocation
                     .report(

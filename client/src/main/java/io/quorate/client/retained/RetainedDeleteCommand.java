@@ -2,6 +2,7 @@ package io.quorate.client.retained;
 
 import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
+import io.quorate.client.Patience;
 import io.quorate.client.invocation.Confirmation;
 import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.ExitCode;
@@ -61,7 +62,8 @@ final class RetainedDeleteCommand implements Callable<Integer> {
     public Integer call() {
         boolean mustAsk = Confirmation.isNeeded(invocation, spec.commandLine(), steps);
         try (ClusterClient client = invocation.connect()) {
-            Outcome<ClusterStatus> status = client.status(invocation.atLeast(RetainedCommand.STATUS_TIMEOUT))
+            Outcome<ClusterStatus> status = client.status(
+                            invocation.atLeast(RetainedCommand.STATUS_TIMEOUT), invocation.atLeast(Patience.STANDARD))
                     .then(found -> RetainedCommand.withDataNode(found, node));
             return invocation
                     .report(status, found -> mustAsk ? confirm(client, found) : delete(client, found))

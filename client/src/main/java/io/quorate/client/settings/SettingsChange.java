@@ -87,7 +87,7 @@ public final class SettingsChange {
      *     input
      */
     public ExitCode run(ClusterClient client, Function<RetainedSettings, SettingsDraft> edit) {
-        Outcome<SettingsHistory> known = client.settings(invocation.timeout(QUERY_TIMEOUT));
+        Outcome<SettingsHistory> known = client.settings(invocation.timeout(CHANGE));
         return invocation.report(known, history -> change(client, RetainedSettings.of(history), edit));
     }
 

@@ -2,6 +2,7 @@ package io.quorate.client.slot;
 
 import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
+import io.quorate.client.Patience;
 import io.quorate.client.invocation.Confirmation;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
@@ -144,7 +145,7 @@ final class SlotProtectCommand implements Callable<Integer> {
 
     /** Adds the slot to the settings, unless it is there or is safe as a failover slot. */
     private Outcome<ClusterSlot> makePermanent(ClusterClient client, ClusterSlot slot) {
-        return client.settings(SlotCommand.STATUS_TIMEOUT).then(history -> {
+        return client.settings(Patience.STANDARD).then(history -> {
             SettingsVersion last = RetainedSettings.of(history).last();
             SettingsDraft draft = SettingsDraft.of(last);
             if (draft.slots().containsKey(name) || slot.getCondition() == SlotCondition.SLOT_CONDITION_PROTECTED) {

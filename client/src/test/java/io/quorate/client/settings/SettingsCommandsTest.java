@@ -2,6 +2,7 @@ package io.quorate.client.settings;
 
 import static io.quorate.client.FakeClusterService.failing;
 import static io.quorate.client.FakeClusterService.with;
+import static java.util.concurrent.CompletableFuture.delayedExecutor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Status;
@@ -23,8 +24,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -59,6 +63,29 @@ class SettingsCommandsTest {
 
     private ChangeSettingsRequest sent() {
         return (ChangeSettingsRequest) agent.service().commands().get(0);
+    }
+
+    @Tag("lengthy")
+    @ParameterizedTest
+    @ValueSource(strings = {"settings set work_mem=1MB --dry-run", "backup setup --repository /mnt/backups --dry-run"})
+    void a_change_waits_for_an_agent_that_is_too_busy_for_a_query(String command) {
+        CompletableFuture<Void> idle = CompletableFuture.runAsync(() -> {}, delayedExecutor(5, TimeUnit.SECONDS));
+        agent.service().status(observer -> {
+            idle.join();
+            observer.onNext(Statuses.healthy().build());
+            observer.onCompleted();
+        });
+
+        ClusterctlRunner.Result result = run(command.split(" ", -1));
+
+        assertThat(agent.service().commands()).as(result.err()).hasSize(1);
+    }
+
+    @Test
+    void a_query_that_times_out_names_the_silent_agent() {
+        agent.service().settings(observer -> {});
+
+        assertThat(run("settings", "history").err()).contains(agent.endpoint() + ": ");
     }
 
     @Test
