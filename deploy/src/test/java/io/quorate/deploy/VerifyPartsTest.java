@@ -201,7 +201,7 @@ class VerifyPartsTest {
     void the_parts_for_every_change_check_the_style_and_do_not_repeat_the_quick_tests() throws IOException {
         runAll("chosen_parts=('every change')");
 
-        assertThat(folder.resolve("linted")).hasContent("-B -ntp -Drelease.run=true test-compile spotless:check");
+        assertThat(folder.resolve("linted")).hasContent("-B -ntp -T2 -Drelease.run=true test-compile spotless:check");
         assertThat(ran())
                 .filteredOn(line -> line.endsWith(" verify"))
                 .hasSize(3)
