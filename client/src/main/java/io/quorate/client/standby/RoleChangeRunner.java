@@ -2,7 +2,6 @@ package io.quorate.client.standby;
 
 import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
-import io.quorate.client.Patience;
 import io.quorate.client.StandbyClusterRequests;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
@@ -55,7 +54,7 @@ final class RoleChangeRunner {
 
     private Outcome<StandbyClusterReply> sendOnce(
             Function<StandbyClusterRequests, Outcome<StandbyClusterReply>> request) {
-        return client.status(STATUS_TIMEOUT, Patience.STANDARD).then(status -> {
+        return client.status(STATUS_TIMEOUT).then(status -> {
             List<String> nodes = status.getMembersList().stream()
                     .filter(member ->
                             member.getReachable() && !member.getMember().getNonVoting())
