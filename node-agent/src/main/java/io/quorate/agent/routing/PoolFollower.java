@@ -45,17 +45,21 @@ final class PoolFollower {
                 .setTrouble(printable(latest.getTrouble()))
                 .build();
         entry = Optional.of(new ConnectedPools.Entry(
-                name(),
-                latest.getInstance(),
-                PoolConditions.fromProto(latest.getCondition()),
-                latest.getEpoch(),
-                caller.map(Caller::name).orElse(""),
-                caller.map(known -> known.role().word()).orElse(""),
-                latest.getHasOtherCluster()));
+                        name(),
+                        latest.getInstance(),
+                        PoolConditions.fromProto(latest.getCondition()),
+                        latest.getEpoch(),
+                        caller.map(Caller::name).orElse(""),
+                        caller.map(known -> known.role().word()).orElse(""),
+                        latest.getHasOtherCluster()))
+                .filter(pool -> !latest.equals(PoolReport.getDefaultInstance()));
         receivedAt = now;
     }
 
-    /** Returns the follower's entry in the status, or empty before its first report. */
+    /**
+     * Returns the follower's entry in the status, or empty if it has reported no pool. The command {@code pgbouncer setup}
+     * uses this call only to find the primary.
+     */
     Optional<ConnectedPools.Entry> entry() {
         return entry;
     }

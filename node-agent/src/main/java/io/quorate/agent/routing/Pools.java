@@ -22,6 +22,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -136,7 +137,11 @@ public final class Pools {
 
     /** Returns the names of the connected followers, for messages. */
     synchronized List<String> names() {
-        return followers.stream().map(PoolFollower::name).distinct().toList();
+        return withPool().map(PoolFollower::name).distinct().toList();
+    }
+
+    private Stream<PoolFollower> withPool() {
+        return followers.stream().filter(follower -> follower.entry().isPresent());
     }
 
     private synchronized List<String> awaitAnswers(long switchover, long start) throws InterruptedException {
@@ -150,7 +155,7 @@ public final class Pools {
             // The wait ended early, so no pool is reported as late.
             return List.of();
         }
-        return followers.stream()
+        return withPool()
                 .flatMap(follower -> follower
                         .problem(switchover)
                         .map(why -> "stopped waiting for the connection pool of " + follower.name() + ": " + why)

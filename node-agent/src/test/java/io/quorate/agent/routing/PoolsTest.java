@@ -113,6 +113,16 @@ class PoolsTest {
     }
 
     @Test
+    void a_setup_that_only_looks_for_the_primary_is_not_a_pool() {
+        await().atMost(TIMEOUT).until(() -> pools.connected().total() == 1);
+
+        follower.onNext(PoolReport.getDefaultInstance());
+
+        await().atMost(TIMEOUT).until(() -> pools.connected().total() == 0);
+        assertThat(pools.pause(1, phases::add)).isFalse();
+    }
+
+    @Test
     void a_switchover_waits_until_the_pool_confirms_the_pause_for_that_switchover() {
         CompletableFuture<Boolean> paused = pause(1);
         follower.onNext(SELF.toBuilder().setAnswersSwitchover(7).build());
