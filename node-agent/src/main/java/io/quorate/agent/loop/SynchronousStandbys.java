@@ -316,9 +316,18 @@ final class SynchronousStandbys {
         int acknowledgements = state.settings().acknowledgements();
         Optional<Map<NodeId, Incarnation>> gathered =
                 StandbySelection.selectAtStartup(standbys, expected, acknowledgements, run.age());
+        if (gathered.isEmpty() || gathered.get().size() < acknowledgements) {
+            return gathered;
+        }
         // Include the expected standbys from the start, so that the set need not change when they connect.
-        return gathered.map(present ->
-                present.size() >= acknowledgements ? withExpected(present, configured, expected, statuses) : present);
+        Map<NodeId, Incarnation> all = withExpected(gathered.get(), configured, expected, statuses);
+        // An expected standby in another site takes the place of a local one, but it may never connect.
+        long present = statuses.sites().select(all.keySet()).stream()
+                .filter(gathered.get()::containsKey)
+                .count();
+        return present >= acknowledgements || run.age().compareTo(StandbySelection.MAX_REMOTE_CONNECT_TIME) < 0
+                ? Optional.of(all)
+                : gathered;
     }
 
     private static Map<NodeId, Incarnation> withExpected(

@@ -24,6 +24,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Simulates clusters with sites, cascading standbys and read replicas. {@code -Dsites.runs} sets the number of runs. */
 @ExtendWith(SuppressAgentLogs.class)
@@ -148,6 +150,35 @@ class SitesSimulationTest {
         }
     }
 
+    /** The primary's site cannot renew the lease or learn of the new primary, but its agents still report to that primary. */
+    @ParameterizedTest
+    @CsvSource({"aabbw, 1", "aabbw, 2", "aabbc, 2"})
+    void writes_resume_without_the_link_between_the_sites_of_the_primary_and_the_coordinator(
+            String layout, String copies) {
+        for (int seed = 0; seed < Math.max(1, RUNS / 100); seed++) {
+            try (Run run = Run.of(seed, layout, false)) {
+                World world = run.world;
+                run.settle();
+                ClusterSettings policy =
+                        PolicyAssignments.apply(ClusterSettings.DEFAULT, Map.of("acknowledgements", copies));
+                world.submit(new ChangePolicy(new PolicyVersion(1, policy, "ops", 0)));
+                run.until(5, () -> false);
+
+                for (NodeId one : run.siteOf(run.primary())) {
+                    for (NodeId other : run.siteOf(world.raft().leader().orElseThrow())) {
+                        world.network().cut(one, other);
+                        world.network().cut(other, one);
+                    }
+                }
+                run.until(7, () -> false);
+
+                assertThat(run.acknowledgesWithin(15))
+                        .as("seed %d: %s", seed, world)
+                        .isTrue();
+            }
+        }
+    }
+
     @Test
     void the_only_remote_standby_is_replaced_before_it_restarts() {
         try (Run run = Run.of(1, "aab", false)) {
@@ -247,6 +278,10 @@ class SitesSimulationTest {
 
         NodeId primary() {
             return world.newest().lease().orElseThrow().holder();
+        }
+
+        Set<NodeId> siteOf(NodeId node) {
+            return world.layout().sites().getOrDefault(world.layout().siteOf(node), Set.of());
         }
 
         Set<NodeId> synchronous() {

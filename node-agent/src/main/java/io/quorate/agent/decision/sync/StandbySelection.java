@@ -55,7 +55,7 @@ public final class StandbySelection {
     public static final long CAUGHT_UP_LAG_BYTES = 16L << 20;
 
     /** How long a standby in another site may take to connect. That needs about ten round trips. */
-    private static final Duration MAX_REMOTE_CONNECT_TIME = Duration.ofSeconds(5);
+    public static final Duration MAX_REMOTE_CONNECT_TIME = Duration.ofSeconds(5);
 
     private StandbySelection() {}
 
