@@ -132,7 +132,10 @@ class StandbyClusterOperationsIT {
         hosts.stop(standby.host("n2"));
         standby.await(
                 "has lost its quorum",
-                status -> status.json().path("coordinator").isNull());
+                status -> status.json().path("coordinator").isNull()
+                        && status.state("n2").equals("unreachable")
+                        && status.state("n4").equals("unreachable"));
+        succeed(standby, "recover-quorum --lost n2,n4");
         CompletableFuture<Void> recovery =
                 CompletableFuture.runAsync(() -> succeed(standby, "recover-quorum --lost n2,n4 --confirm east"));
         hosts.awaitAgentExit(standby.host("n1"));
