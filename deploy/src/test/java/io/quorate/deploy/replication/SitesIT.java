@@ -73,6 +73,30 @@ class SitesIT {
         loseSitesAndLinks(ClusterShape.ofData(3), ONE_EACH);
     }
 
+    @Tag("slow")
+    @Test
+    void a_strict_cluster_survives_the_loss_of_the_link_between_its_primary_and_its_witness()
+            throws IOException, SQLException {
+        try (NetworkedCluster cluster = NetworkedCluster.up(ClusterShape.TWO_AND_A_WITNESS, ONE_EACH, 0, 0);
+                InsertLoad load = InsertLoad.start(cluster.jdbcUrl())) {
+            Trial trial = new Trial(cluster, ONE_EACH, load);
+            if (trial.begin().coordinator().equals("n2")) {
+                cluster.ask("switchover", "--yes", "--to", "n2");
+                cluster.await(
+                        "the witness coordinates",
+                        Incident.WRITABLE,
+                        now -> now.coordinator().equals("n3"));
+            }
+            cluster.ask("policy", "set", "durability=strict", "--yes");
+            trial.begin();
+
+            cluster.network.partitionBetween("n1", "n3");
+
+            trial.awaitWrites("link to the witness");
+            trial.awaitWrites("return of the coordinator to the witness");
+        }
+    }
+
     private static void loseSitesAndLinks(ClusterShape shape, Map<String, String> sites)
             throws IOException, SQLException {
         try (NetworkedCluster cluster = NetworkedCluster.up(shape, sites, 40, 0);

@@ -66,6 +66,10 @@ public final class ClusterRules {
                             ? Optional.of(new Wait("the cluster follows its source"))
                             : Optional.empty()),
             new ClusterRule(
+                    "C22",
+                    "an election or a new primary keeps waiting, and another voter reaches more voters than the coordinator: hand Raft leadership to that voter",
+                    LeadershipRules::leaveWhenBlocking),
+            new ClusterRule(
                     "C05",
                     "the cluster has no first primary yet: choose one when every data member has reported whether it has data",
                     view -> FirstPrimary.choose(view.cluster())),

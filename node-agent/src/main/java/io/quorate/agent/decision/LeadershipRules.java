@@ -3,6 +3,7 @@ package io.quorate.agent.decision;
 import io.quorate.agent.decision.ClusterAction.TransferLeadership;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.CoordinatorView;
+import io.quorate.agent.observation.Latencies;
 import io.quorate.agent.observation.Latency;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.consensus.model.Layout;
@@ -16,7 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** The rules by which the coordinator gives up its role. Each needs a majority of better voters, and none excludes a voter from elections. */
+/** The rules by which the coordinator gives up its role. None excludes a voter from elections. */
 final class LeadershipRules {
     private static final Duration SETTLED = Duration.ofSeconds(2);
     private static final Duration BETWEEN_TRANSFERS = Duration.ofSeconds(10);
@@ -28,6 +29,12 @@ final class LeadershipRules {
 
     /** By this age of its last report, a node whose control loop hangs has said so in a response. */
     private static final Duration UNHEARD = Duration.ofMillis(2600);
+
+    /** By this time, an election that does not need an unreachable voter has ended. */
+    private static final Duration LONG_VACANCY = Duration.ofSeconds(5);
+
+    /** By this renewal, a new primary that does not need an unreachable standby has stopped waiting for it. */
+    private static final int LATE_RENEWAL = 10;
 
     private LeadershipRules() {}
 
@@ -73,6 +80,31 @@ final class LeadershipRules {
         }
         List<Member> healthy = voters(view, node -> isHealthy(view, node));
         return isMajority(view, healthy) ? transferToBest(view, healthy) : Optional.empty();
+    }
+
+    /**
+     * Lets a voter that cannot reach the coordinator learn of an election or a new primary, which may need its promise or
+     * its acknowledgement. The successor must reach strictly more voters, so that it has no reason to hand the role back.
+     */
+    static Optional<ClusterAction> leaveWhenBlocking(CoordinatorView view) {
+        boolean isBlocked = view.state()
+                .lease()
+                .map(lease -> lease.renewals() >= LATE_RENEWAL
+                        && view.state().established().isEmpty())
+                .orElse(view.withoutHolderFor().compareTo(LONG_VACANCY) > 0);
+        if (!isBlocked || !mayTry(view)) {
+            return Optional.empty();
+        }
+        ClusterView cluster = view.cluster();
+        List<Member> lost = voters(view, node -> isCut(cluster, view.self(), node));
+        List<Member> kept = voters(view, node -> !isCut(cluster, view.self(), node));
+        return transferToBest(
+                view,
+                kept.stream()
+                        .filter(next -> isHealthy(view, next.id()))
+                        .filter(next -> lost.stream().anyMatch(to -> isPrompt(cluster, next.id(), to.id())))
+                        .filter(next -> kept.stream().noneMatch(to -> isCut(cluster, next.id(), to.id())))
+                        .toList());
     }
 
     /** Allows the first attempt of a term early. Later ones are rare, because a failing transfer blocks the Raft log. */
@@ -121,8 +153,14 @@ final class LeadershipRules {
         return isMajority(view, others) ? transferToBest(view, others) : Optional.empty();
     }
 
+    /** Chooses a candidate, but none that would cut off a lease holder that reaches this node. */
     private static Optional<ClusterAction> transferToBest(CoordinatorView view, List<Member> candidates) {
         return candidates.stream()
+                .filter(member -> view.cluster()
+                        .holder()
+                        .filter(holder -> isPrompt(view.cluster(), holder, view.self())
+                                && isCut(view.cluster(), holder, member.id()))
+                        .isEmpty())
                 .min(Comparator.comparing(
                                 (Member member) -> view.cluster().holder().equals(Optional.of(member.id())))
                         .thenComparing(member -> member.kind() != MemberKind.WITNESS)
@@ -160,6 +198,17 @@ final class LeadershipRules {
     private static boolean isSlow(ClusterView cluster, NodeId node) {
         return Degradation.find(cluster, node, latency -> Math.max(latency.typicalMs(), latency.latestMs())).stream()
                 .anyMatch(Degradation::delaysRaft);
+    }
+
+    /**
+     * Returns true if the reports over this link have failed for several seconds, and still do. A node that measures its
+     * links omits those on which it no longer hears anything.
+     */
+    private static boolean isCut(ClusterView cluster, NodeId from, NodeId to) {
+        Latencies measured = cluster.latencies(from);
+        return measured.link(to)
+                .map(link -> Math.min(link.typicalMs(), link.latestMs()) >= STALLED_MS)
+                .orElse(!from.equals(to) && !measured.links().isEmpty());
     }
 
     private static boolean isPrompt(ClusterView cluster, NodeId from, NodeId to) {

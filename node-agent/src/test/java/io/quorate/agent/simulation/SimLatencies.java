@@ -30,7 +30,9 @@ final class SimLatencies {
         }
         Map<NodeId, Latency> measured = new TreeMap<>();
         for (Host other : world.hosts()) {
-            if (!other.id().equals(member.id())) {
+            if (!other.id().equals(member.id())
+                    && !other.isOff()
+                    && world.network().isOpenBothWays(member.id(), other.id())) {
                 long roundTrip = 2
                         * (world.network().delayOf(member.id())
                                 + world.network().delayOf(other.id()));

@@ -8,6 +8,7 @@ import io.quorate.agent.decision.operator.Loss.Outcome;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.consensus.command.ChangePolicy;
 import io.quorate.consensus.model.ClusterSettings;
+import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PolicyVersion;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Simulates clusters with sites, cascading standbys and read replicas. {@code -Dsites.runs} sets the number of runs. */
 @ExtendWith(SuppressAgentLogs.class)
@@ -138,10 +140,7 @@ class SitesSimulationTest {
     void an_upstream_that_stalls_without_noticing_does_not_block_commits() {
         try (Run run = Run.of(1, "abb", true)) {
             run.settle();
-            ClusterSettings strict = PolicyAssignments.apply(ClusterSettings.DEFAULT, Map.of("durability", "strict"));
-            run.world.submit(new ChangePolicy(new PolicyVersion(1, strict, "ops", 0)));
-            assertThat(run.until(10, () -> run.world.newest().activeSettings().equals(strict)))
-                    .isTrue();
+            run.setPolicy("durability", "strict");
 
             run.world.host(new NodeId("n2")).postgres().freezeReceiver();
             run.until(2, () -> false);
@@ -159,16 +158,10 @@ class SitesSimulationTest {
             try (Run run = Run.of(seed, layout, false)) {
                 World world = run.world;
                 run.settle();
-                ClusterSettings policy =
-                        PolicyAssignments.apply(ClusterSettings.DEFAULT, Map.of("acknowledgements", copies));
-                world.submit(new ChangePolicy(new PolicyVersion(1, policy, "ops", 0)));
-                run.until(5, () -> false);
+                run.setPolicy("acknowledgements", copies);
 
                 for (NodeId one : run.siteOf(run.primary())) {
-                    for (NodeId other : run.siteOf(world.raft().leader().orElseThrow())) {
-                        world.network().cut(one, other);
-                        world.network().cut(other, one);
-                    }
+                    run.siteOf(world.raft().leader().orElseThrow()).forEach(other -> run.cut(one, other));
                 }
                 run.until(7, () -> false);
 
@@ -176,6 +169,32 @@ class SitesSimulationTest {
                         .as("seed %d: %s", seed, world)
                         .isTrue();
             }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"n3", "n4"})
+    void an_election_gets_the_promise_of_a_standby_that_cannot_reach_the_coordinator(String standby) {
+        try (Run run = Run.of(1, "aabbw", false)) {
+            run.settle();
+            run.cutFromCoordinator(new NodeId(standby));
+            run.until(3, () -> false);
+
+            run.world.host(run.primary()).powerOff();
+
+            run.requireOneFailover();
+        }
+    }
+
+    @Test
+    void a_strict_cluster_accepts_writes_without_the_link_between_its_primary_and_its_witness() {
+        try (Run run = Run.of(1, "abw", false)) {
+            run.settle();
+            run.setPolicy("durability", "strict");
+
+            run.cutFromCoordinator(run.primary());
+
+            run.requireOneFailover();
         }
     }
 
@@ -278,6 +297,40 @@ class SitesSimulationTest {
 
         NodeId primary() {
             return world.newest().lease().orElseThrow().holder();
+        }
+
+        void setPolicy(String name, String value) {
+            ClusterSettings policy = PolicyAssignments.apply(ClusterSettings.DEFAULT, Map.of(name, value));
+            world.submit(new ChangePolicy(new PolicyVersion(1, policy, "ops", 0)));
+            assertThat(until(10, () -> world.newest().activeSettings().equals(policy)))
+                    .isTrue();
+        }
+
+        void cut(NodeId one, NodeId other) {
+            world.network().cut(one, other);
+            world.network().cut(other, one);
+        }
+
+        /** Makes the witness the coordinator, and cuts its link to the node. */
+        void cutFromCoordinator(NodeId node) {
+            // The simulated agents measure their links only if their disks have a delay.
+            world.hosts().forEach(host -> world.raft().member(host.id()).slowDownDisk(1));
+            NodeId witness = world.hosts().get(world.hosts().size() - 1).id();
+            world.raft().transfer(world.raft().leader().orElseThrow(), witness);
+            until(2, () -> false);
+            assertThat(world.raft().leader()).contains(witness);
+            cut(node, witness);
+        }
+
+        void requireOneFailover() {
+            NodeId former = primary();
+            until(7, () -> false);
+            assertThat(acknowledgesWithin(20)).as(world::toString).isTrue();
+            assertThat(primary()).isNotEqualTo(former);
+            Epoch epoch = world.newest().lastEpoch();
+            until(25, () -> false);
+            assertThat(acknowledgesWithin(2)).as(world::toString).isTrue();
+            assertThat(world.newest().lastEpoch()).isEqualTo(epoch);
         }
 
         Set<NodeId> siteOf(NodeId node) {
