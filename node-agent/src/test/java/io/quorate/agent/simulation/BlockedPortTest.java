@@ -103,6 +103,21 @@ class BlockedPortTest {
         assertThat(runUntil(30, () -> isReplaced(old))).isTrue();
     }
 
+    @ParameterizedTest
+    @CsvSource({"true,STRICT,true", "false,STRICT,false", "true,QUORUM,false"})
+    void a_switchover_is_refused_if_commits_would_wait_for_a_node_that_cannot_reach_the_target(
+            boolean hasWitness, Durability durability, boolean isRefused) {
+        Host primary = start(hasWitness, durability, 0);
+        NodeId target = other(primary, 0).id();
+
+        world.network().filterPort(primary.id(), target, PortFilter.DROP);
+
+        assertThat(runUntil(40, () -> !PortEvidence.failingNodes(view(), target).isEmpty()))
+                .isTrue();
+        assertThat(SwitchoverPreflight.check(view(), Optional.of(target)))
+                .isInstanceOf(isRefused ? Preflight.Refused.class : Preflight.Ready.class);
+    }
+
     @Test
     void a_blocked_standby_is_not_elected_although_it_has_the_most_wal() {
         Host old = start(false, Durability.QUORUM);

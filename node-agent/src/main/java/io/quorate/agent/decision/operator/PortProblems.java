@@ -3,11 +3,13 @@ package io.quorate.agent.decision.operator;
 import io.quorate.agent.decision.Candidacy;
 import io.quorate.agent.decision.PortEvidence;
 import io.quorate.agent.decision.Wording;
+import io.quorate.agent.decision.sync.SiteSelection;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.common.Hint;
 import io.quorate.common.ProblemCode;
 import io.quorate.consensus.command.Promise;
+import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.util.List;
@@ -39,8 +41,25 @@ final class PortProblems {
                         : Finding.of(node, ProblemCode.PORT_UNREACHABLE, describe(view, node)));
     }
 
+    /** Describes why the standby's port would keep it from accepting writes as the primary, if it would. */
+    static Optional<String> ofTarget(ClusterView view, NodeId node) {
+        List<NodeId> failing = PortEvidence.failingNodes(view, node);
+        List<NodeId> standbys = view.promotableExcept(Optional.of(node)).stream()
+                .filter(Member::canBeSynchronous)
+                .map(Member::id)
+                .filter(view::isReachable)
+                .toList();
+        List<NodeId> connecting =
+                standbys.stream().filter(standby -> !failing.contains(standby)).toList();
+        boolean wouldBlock = view.state().settings().durability() == Durability.STRICT
+                && connecting.size() < standbys.size()
+                && new SiteSelection(view.state(), node).usable(connecting)
+                        < view.state().settings().acknowledgements();
+        return wouldBlock ? Optional.of(describe(view, node)) : ofStandby(view, node);
+    }
+
     /** Describes the standby's blocked port, if it has one. */
-    static Optional<String> ofStandby(ClusterView view, NodeId node) {
+    private static Optional<String> ofStandby(ClusterView view, NodeId node) {
         return PortEvidence.isUnreachable(view, node) ? Optional.of(describe(view, node)) : Optional.empty();
     }
 

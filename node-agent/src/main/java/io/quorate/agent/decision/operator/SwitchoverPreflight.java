@@ -52,8 +52,8 @@ public final class SwitchoverPreflight {
                     "the target's agent can start PostgreSQL's programs",
                     target -> ClusterConditions.unavailablePrograms(target.view(), target.node())))
             .and(Condition.single(
-                    "the target's PostgreSQL port is not known to be blocked",
-                    target -> PortProblems.ofStandby(target.view(), target.node())))
+                    "the target's PostgreSQL port is not known to be blocked, for most nodes or for a standby that durability strict needs",
+                    target -> PortProblems.ofTarget(target.view(), target.node())))
             .and(Condition.single("the target streams from the primary", SwitchoverPreflight::streaming))
             .and(Condition.single(
                     "the target can receive the remaining WAL within 3 s at its current rate, or lacks at most 16 MB",
