@@ -21,7 +21,7 @@ final class AwaitedPromises {
     /**
      * How long an election waits for a node that is sending status reports but has not yet reported its WAL position.
      */
-    private static final Duration MAX_WAIT = Duration.ofSeconds(5);
+    static final Duration MAX_WAIT = Duration.ofSeconds(5);
 
     /** How long a new coordinator waits for nodes from which it has never received a status. */
     private static final Duration FIRST_STATUS_WAIT = Duration.ofSeconds(3);

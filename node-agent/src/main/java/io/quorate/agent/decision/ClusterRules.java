@@ -67,7 +67,7 @@ public final class ClusterRules {
                             : Optional.empty()),
             new ClusterRule(
                     "C22",
-                    "an election or a new primary keeps waiting, and another voter reaches more voters than the coordinator: hand Raft leadership to that voter",
+                    "an election or a new primary keeps waiting, and a healthy voter reaches the same voters as the coordinator and at least one more: hand Raft leadership to that voter",
                     LeadershipRules::leaveWhenBlocking),
             new ClusterRule(
                     "C05",

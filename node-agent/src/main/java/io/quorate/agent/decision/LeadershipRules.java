@@ -31,7 +31,7 @@ final class LeadershipRules {
     private static final Duration UNHEARD = Duration.ofMillis(2600);
 
     /** By this time, an election that does not need an unreachable voter has ended. */
-    private static final Duration LONG_VACANCY = Duration.ofSeconds(5);
+    private static final Duration LONG_VACANCY = AwaitedPromises.MAX_WAIT.plusSeconds(2);
 
     /** By this renewal, a new primary that does not need an unreachable standby has stopped waiting for it. */
     private static final int LATE_RENEWAL = 10;
@@ -159,7 +159,8 @@ final class LeadershipRules {
                 .filter(member -> view.cluster()
                         .holder()
                         .filter(holder -> isPrompt(view.cluster(), holder, view.self())
-                                && isCut(view.cluster(), holder, member.id()))
+                                && !holder.equals(member.id())
+                                && !reaches(view.cluster(), holder, member.id()))
                         .isEmpty())
                 .min(Comparator.comparing(
                                 (Member member) -> view.cluster().holder().equals(Optional.of(member.id())))
@@ -209,6 +210,13 @@ final class LeadershipRules {
         return measured.link(to)
                 .map(link -> Math.min(link.typicalMs(), link.latestMs()) >= STALLED_MS)
                 .orElse(!from.equals(to) && !measured.links().isEmpty());
+    }
+
+    private static boolean reaches(ClusterView cluster, NodeId from, NodeId to) {
+        return cluster.latencies(from)
+                .link(to)
+                .filter(link -> link.latestMs() < STALLED_MS)
+                .isPresent();
     }
 
     private static boolean isPrompt(ClusterView cluster, NodeId from, NodeId to) {
