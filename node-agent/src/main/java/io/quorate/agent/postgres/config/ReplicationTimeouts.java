@@ -82,7 +82,10 @@ public final class ReplicationTimeouts {
     public boolean setServerWideLimit(boolean isNeeded) throws IOException {
         synchronized (context.live()) {
             Path file = context.files().timeouts();
-            return Files.exists(file) && write(read(file).contains(RECOVERY_LINES), isNeeded);
+            String text = read(file);
+            return Files.exists(file)
+                    && text.contains(SERVER_WIDE_LINE) != isNeeded
+                    && write(text.contains(RECOVERY_LINES), isNeeded);
         }
     }
 
