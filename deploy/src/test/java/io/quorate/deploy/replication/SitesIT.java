@@ -88,7 +88,7 @@ class SitesIT {
                         now -> now.coordinator().equals("n3"));
             }
             cluster.ask("policy", "set", "durability=strict", "--yes");
-            trial.begin();
+            assertThat(trial.begin().coordinator()).isEqualTo("n3");
 
             cluster.network.partitionBetween("n1", "n3");
 
