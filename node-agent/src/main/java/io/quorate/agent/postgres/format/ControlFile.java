@@ -61,7 +61,7 @@ public final class ControlFile {
 
     /** Returns the WAL segment size, or empty if the file has no valid one. */
     public static Optional<Long> walSegmentBytes(byte[] control) {
-        return intAt(control, isAfter18(control) ? 244 : 228)
+        return intAt(control, isAfter18(control) ? 240 : 228)
                 .filter(bytes -> bytes >= 1 << 20 && Integer.bitCount(bytes) == 1)
                 .map(Integer::longValue);
     }
