@@ -201,8 +201,9 @@ class FailoverSlotsIT {
         assertThat(b.query(CHANGES)).anyMatch(change -> change.endsWith(":2"));
     }
 
-    /** Early minor versions of 17 shut down a standby that has this combination of parameters. */
+    /** Early minor versions of 17 shut down a standby that has this combination of parameters. Version 19 raises the level. */
     @Test
+    @Requires(maxPostgres = 18)
     void a_standby_does_not_synchronize_slots_before_its_wal_level_is_logical() throws IOException {
         Files.writeString(b.settings().userConfig(), "wal_level = replica\n");
         servers.makeStandby(b, a);

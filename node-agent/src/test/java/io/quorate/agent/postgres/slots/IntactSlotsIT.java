@@ -13,6 +13,7 @@ import io.quorate.consensus.model.PostgresSettings;
 import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.SettingsVersion;
 import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.needs.Requires;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -49,7 +50,9 @@ class IntactSlotsIT {
         servers.close();
     }
 
+    /** From version 19 on, the previous primary could have created the slot at its lower level, so it counts as lost. */
     @Test
+    @Requires(maxPostgres = 18)
     void a_slot_that_is_added_together_with_its_wal_level_is_created_after_the_switchover() throws IOException {
         servers.makePrimary(a);
         useLogicalDecoding(b);
