@@ -34,11 +34,18 @@ final class FinalReports {
     }
 
     /**
-     * Returns true if all data nodes have the same content and every standby is streaming. A standby reconnects
-     * whenever the primary changes its synchronous standbys, which happens a few seconds after a node has returned.
+     * Returns true if all data nodes have the same content and timeline, and every standby is streaming. A standby
+     * reconnects whenever the primary changes its synchronous standbys, which happens a few seconds after a node has
+     * returned. It can also switch its timeline and catch up between the two queries of a report.
      */
     static boolean haveSettled(List<NodeReport> reports) {
         return areAlike(reports)
+                && reports.stream()
+                                .filter(report -> report.role() != NodeReport.Role.WITNESS)
+                                .map(NodeReport::timeline)
+                                .distinct()
+                                .count()
+                        == 1
                 && reports.stream()
                         .filter(report -> report.role() == NodeReport.Role.STANDBY)
                         .allMatch(standby -> standby.upstream().isPresent());

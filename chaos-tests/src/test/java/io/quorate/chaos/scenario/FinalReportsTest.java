@@ -18,6 +18,13 @@ class FinalReportsTest {
         assertThat(hasSettled(Optional.empty(), "a")).isFalse();
     }
 
+    @Test
+    void waits_for_a_standby_whose_timeline_was_read_before_it_caught_up() {
+        NodeReport standby = new NodeReport("n2", Role.STANDBY, 7, Optional.of("n1"), PRIMARY.digest());
+
+        assertThat(FinalReports.haveSettled(List.of(PRIMARY, standby))).isFalse();
+    }
+
     private static boolean hasSettled(Optional<String> upstream, String digest) {
         return FinalReports.haveSettled(
                 List.of(PRIMARY, new NodeReport("n2", Role.STANDBY, 8, upstream, Optional.of(digest))));
