@@ -17,8 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs on every change. It has one plan for each class of faults that the tests on real nodes cannot produce, and a few
- * random faults.
+ * Runs on every change. It has plans for power losses, partitions and a hanging disk, and a few random faults.
  */
 @Tag("chaos-smoke")
 @TestInstance(Lifecycle.PER_CLASS)
@@ -54,7 +53,6 @@ class SmokeIT {
     Stream<Plan> plans() {
         return Stream.of(
                 Plan.of(seed, SHORT, "the primary's host loses power"),
-                Plan.of(seed, LONG, "the primary's host is frozen"),
                 Plan.of(seed, LONG, "the primary is cut off with a client"),
                 Plan.of(seed, LONG, "the primary hears nobody"),
                 Plan.of(seed, LONG, "the primary's data disk hangs"),

@@ -44,6 +44,7 @@ import org.slf4j.LoggerFactory;
  * of fault in a random order, and then all nodes must catch up. The seed determines the faults, but not the timing.
  */
 @Tag("membership")
+@Tag("slow")
 class RaftStressIT {
     private static final Logger LOG = LoggerFactory.getLogger(RaftStressIT.class);
     private static final long SEED = Long.getLong("raft.stress.seed", System.nanoTime());

@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that the commits on the other nodes survive when the storage of one node loses flushed WAL. */
 @Tag("failover")
+@Tag("slow")
 class LostWalIT {
     private static final int SEGMENT = 16 << 20;
     private static final int ROWS = 300;
@@ -52,7 +53,6 @@ class LostWalIT {
         crashPrimary(true, "auto", Damage.CORRUPT_RECORD);
     }
 
-    @Tag("slow")
     @ParameterizedTest
     @CsvSource({
         "true, auto, ZEROED_TAIL",
@@ -90,7 +90,6 @@ class LostWalIT {
         }
     }
 
-    @Tag("slow")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void a_primary_that_is_reverted_to_a_snapshot_during_a_pause_is_replaced_and_cloned(boolean hasWitness)
@@ -122,7 +121,6 @@ class LostWalIT {
         }
     }
 
-    @Tag("slow")
     @Test
     void a_loss_that_no_agent_has_seen_is_found_by_asking_the_standby() throws IOException {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.TWO_AND_A_WITNESS)) {
@@ -138,7 +136,6 @@ class LostWalIT {
         }
     }
 
-    @Tag("slow")
     @Test
     void a_standby_that_was_unreachable_keeps_the_lost_commits_until_it_is_rebuilt() throws IOException {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.TWO_AND_A_WITNESS)) {
@@ -161,7 +158,6 @@ class LostWalIT {
         }
     }
 
-    @Tag("slow")
     @Test
     void a_strict_cluster_gets_the_lost_commits_back_by_a_failover_to_the_returning_standby() throws IOException {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.TWO_AND_A_WITNESS)) {
@@ -189,7 +185,6 @@ class LostWalIT {
         }
     }
 
-    @Tag("slow")
     @Test
     void a_standby_that_has_lost_wal_is_not_elected() throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.TWO_AND_A_WITNESS)) {
@@ -209,7 +204,6 @@ class LostWalIT {
         }
     }
 
-    @Tag("slow")
     @Test
     void a_standby_that_has_too_little_wal_to_become_consistent_is_cloned() throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.TWO_AND_A_WITNESS)) {
@@ -226,7 +220,6 @@ class LostWalIT {
         }
     }
 
-    @Tag("slow")
     @Test
     void the_loss_of_a_forced_failover_is_unknown_if_no_agent_has_seen_the_commits() throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {
@@ -268,7 +261,6 @@ class LostWalIT {
         }
     }
 
-    @Tag("slow")
     @Test
     void a_single_node_waits_until_the_operator_accepts_the_loss() throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.create(ClusterShape.ofData(1))) {

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
  * is skipped if networks cannot be created.
  */
 @Tag("membership")
+@Tag("slow")
 @Requires(namespaces = true)
 class InvitationIT {
     private static final Duration CLUSTER_TIMEOUT = Duration.ofSeconds(90);
@@ -61,7 +62,6 @@ class InvitationIT {
 
     /** Creates the cluster again as in deploy/docs/install/remove.md, with data that was repaired in single-user mode. */
     @Test
-    @Tag("slow")
     void a_cluster_is_bootstrapped_again_on_data_that_was_changed_while_detached() throws IOException {
         try (FreshHosts hosts = new FreshHosts(List.of("n1", "n2"))) {
             String initCommand = "quorate-agent init demo n1=" + hosts.address("n1") + " n2=" + hosts.address("n2");

@@ -35,7 +35,7 @@ class SyncPlanInterruptionTest {
     private static final Incarnation SECOND = new Incarnation("0000000000000002");
     private static final Set<NodeId> OTHER_DATA_NODES = Set.of(node(0), node(1), node(2), node(3));
 
-    @Tag("lengthy")
+    @Tag("slow")
     @Test
     void four_standbys_come_and_go_with_one_to_three_acknowledgements() {
         Exploration exploration = new Exploration(SyncPlan::next, wishes(4, false, 3));
