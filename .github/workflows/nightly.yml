@@ -15,7 +15,7 @@ jobs:
       - id: list
         shell: bash
         run: |
-          parts=$(deploy/local/verify --list | jq --compact-output --raw-input --null-input '[inputs]')
+          parts=$(deploy/local/verify --list | jq --compact-output --raw-input --null-input '[inputs, "extended tests"]')
           echo "parts=$parts" >>"$GITHUB_OUTPUT"
   test:
     name: ${{ matrix.part }}
@@ -26,7 +26,7 @@ jobs:
         part: ${{ fromJSON(needs.list.outputs.parts) }}
     # Most parts download packages from the host's Debian mirror, and GitHub has no Debian runner of its own.
     runs-on: ${{ vars.DEBIAN_RUNNER || 'ubuntu-24.04' }}
-    timeout-minutes: 90
+    timeout-minutes: ${{ matrix.part == 'extended tests' && 300 || 90 }}
     steps:
       - uses: actions/checkout@v4
         with:

@@ -1,6 +1,6 @@
 # Sourced by `verify`, after lib.sh and timing.sh. Defines the parts of the release tier, which select tests by their JUnit tags.
 
-# Each entry is a subject tag and its description. Split a subject that takes more than 30 minutes on two processors.
+# Each entry is a subject tag and its description. Split a subject that takes more than 40 minutes on two processors.
 subjects=(
     'failover:failover and elections'
     'fencing:fencing'
@@ -66,7 +66,7 @@ subject_part() {
     local profiles=()
     # A signed release includes the list of its libraries.
     [[ $1 != installation ]] || profiles=(-Psbom)
-    postgres=$main_version tagged_part "slow tests of $2" deploy "$1 & slow" "${profiles[@]}"
+    postgres=$main_version tagged_part "slow tests of $2" deploy "$1 & slow & !extended" "${profiles[@]}"
 }
 
 # The tag "versions" marks the tests of file formats, fences, rewinds and slots, and the basic operations on real nodes.
@@ -90,6 +90,7 @@ version_parts() {
 # These parts are not in the release tier, and run only if --part selects them.
 long_parts() {
     local config postgres=$main_version
+    tagged_part "extended tests" deploy extended
     tagged_part "endurance with a random operator" deploy operator -Doperator.minutes=60
     tagged_part "endurance with long round trips" deploy round-trips -Dsites.seconds=1200
     tagged_part "10 GB trials" deploy large -Dlarge.megabytes=10240

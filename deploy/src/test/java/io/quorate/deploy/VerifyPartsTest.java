@@ -198,6 +198,15 @@ class VerifyPartsTest {
     }
 
     @Test
+    void the_extended_tests_run_in_their_own_part_and_not_with_their_subjects() throws IOException {
+        runAll("chosen_parts=('slow tests of')");
+        assertThat(ran()).isNotEmpty().allMatch(line -> line.contains(" & !extended "));
+
+        runAll("chosen_parts=(extended)");
+        assertThat(ran()).singleElement().asString().contains(" -Dgroups=extended ");
+    }
+
+    @Test
     void the_parts_for_every_change_check_the_style_and_do_not_repeat_the_quick_tests() throws IOException {
         runAll("chosen_parts=('every change')");
 

@@ -52,6 +52,7 @@ class MigrationIT {
         hosts.close();
     }
 
+    @Tag("extended")
     @Test
     void patroni_hands_over_after_its_own_switchover_and_takes_over_again() throws IOException, SQLException {
         try (PatroniCluster patroni = startPatroni();
@@ -135,6 +136,7 @@ class MigrationIT {
         }
     }
 
+    @Tag("extended")
     @Test
     void repmgr_hands_over_after_a_discarded_promotion() throws SQLException {
         // The repmgr extension exists only for the installed PostgreSQL.

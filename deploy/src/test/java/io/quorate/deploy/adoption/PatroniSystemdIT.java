@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("slow")
 @Tag("systemd")
+@Tag("extended")
 @Requires(namespaces = true)
 class PatroniSystemdIT {
     private static final List<String> STANDBYS = List.of("db2", "db3");

@@ -68,6 +68,7 @@ class ArchiveIT {
     }
 
     /** With {@code --delta}, pgBackRest keeps the directory and every unchanged file. */
+    @Tag("extended")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void a_state_that_was_restored_into_a_node_is_left_alone_while_another_node_is_elected(boolean isDelta)

@@ -147,6 +147,7 @@ class RepositoryFaultsIT {
      * A stub of ssh gives one node a stale copy of the repository host's directory. The stub identifies the node by its
      * agent process.
      */
+    @Tag("extended")
     @Test
     void a_standby_that_sees_a_stale_copy_of_the_repository_is_an_alarm() throws IOException, InterruptedException {
         Path repository = ServerAccount.newDirectory(folder);

@@ -73,6 +73,7 @@ class RestoreIT {
         }
     }
 
+    @Tag("extended")
     @Test
     void a_running_restore_is_listed_refuses_a_switchover_and_ends_with_a_cancellation_or_a_failover()
             throws IOException {
@@ -126,6 +127,7 @@ class RestoreIT {
         return run;
     }
 
+    @Tag("extended")
     @Test
     void a_restore_finishes_on_all_nodes_although_the_cluster_is_paused_meanwhile() throws IOException {
         LocalCluster cluster = LocalCluster.up(3, Map.of());
@@ -325,6 +327,7 @@ class RestoreIT {
         }
     }
 
+    @Tag("extended")
     @Test
     void a_drill_script_and_an_isolated_copy_leave_the_stanza_of_an_idle_cluster_alone() throws IOException {
         LocalCluster live = LocalCluster.up(1, Map.of());
@@ -377,6 +380,7 @@ class RestoreIT {
         assertThat(copy).as(run.output()).doesNotExist();
     }
 
+    @Tag("extended")
     @Test
     void retained_data_is_listed_and_deleted_only_by_a_listed_name() throws IOException {
         LocalCluster cluster = LocalCluster.up(3, Map.of());

@@ -57,6 +57,7 @@ class DegradedIT {
         });
     }
 
+    @Tag("extended")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void the_work_leaves_a_slow_disk(boolean hasWitness) throws Exception {
@@ -72,6 +73,7 @@ class DegradedIT {
         });
     }
 
+    @Tag("extended")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void the_work_leaves_a_flapping_link(boolean hasWitness) throws Exception {
@@ -106,6 +108,7 @@ class DegradedIT {
         });
     }
 
+    @Tag("extended")
     @Test
     void a_backup_causes_no_switchover() throws Exception {
         try (NetworkedCluster cluster = NetworkedCluster.up()) {

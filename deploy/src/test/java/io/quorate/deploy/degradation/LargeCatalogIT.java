@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Tag("slow")
 @Tag("degradation")
+@Tag("extended")
 class LargeCatalogIT {
     private static final int DATABASES = LargeDatabase.count("large.databases", 5);
     private static final int RELATIONS = LargeDatabase.count("large.relations", 2000);

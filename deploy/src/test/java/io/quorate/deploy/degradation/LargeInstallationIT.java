@@ -60,6 +60,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Tag("slow")
 @Tag("degradation")
+@Tag("extended")
 class LargeInstallationIT {
     private static final Duration WINDOW = Duration.ofSeconds(LargeDatabase.count("large.seconds", 30));
     private static final Duration STEP = Duration.ofMinutes(15);

@@ -40,6 +40,7 @@ class RevertedNodeIT {
                 .flatMap(shape -> Stream.of(Role.values()).map(role -> Arguments.of(shape, role)));
     }
 
+    @Tag("extended")
     @ParameterizedTest
     @MethodSource("nodes")
     void a_revert_alone_loses_no_row(ClusterShape shape, Role role) throws IOException {

@@ -53,6 +53,7 @@ class LostWalIT {
         crashPrimary(true, "auto", Damage.CORRUPT_RECORD);
     }
 
+    @Tag("extended")
     @ParameterizedTest
     @CsvSource({
         "true, auto, ZEROED_TAIL",

@@ -101,6 +101,7 @@ class AnsibleIT {
         succeed(hosts);
     }
 
+    @Tag("extended")
     @Test
     void upgrades_the_latest_release_without_a_failed_statement() throws IOException {
         Path packages = ReleasedPrograms.buildPackages("136a7c00", folder);

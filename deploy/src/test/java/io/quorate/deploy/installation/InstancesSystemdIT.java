@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 /** Runs three clusters on db1 and db2, with db3 as the witness of all of them. */
 @Tag("slow")
 @Tag("systemd")
+@Tag("extended")
 @Requires(namespaces = true)
 class InstancesSystemdIT {
 

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 /** Maintains all hosts at once, as configuration management does, while one session writes. The session ends at its first error. */
 @Tag("slow")
 @Tag("systemd")
+@Tag("extended")
 @Requires(namespaces = true)
 class UpdatesSystemdIT {
     private static final String HEALTHY = "clusterctl wait --for healthy --timeout 3min";

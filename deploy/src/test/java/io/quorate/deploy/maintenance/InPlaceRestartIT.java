@@ -34,6 +34,7 @@ class InPlaceRestartIT {
     private static final String ROWS = "SELECT count(*) FROM cache";
     private static final String TIMELINE = "SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)";
 
+    @Tag("extended")
     @Test
     void twenty_restarts_keep_the_unlogged_rows_and_the_timeline_while_starts_by_hand_fail() throws Exception {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("slow")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 @Tag("maintenance")
+@Tag("extended")
 class LargeSwitchoverIT {
     private static final int RATE = LargeDatabase.count("large.wal.rate", 50);
     private static final Duration STEP = Duration.ofMinutes(3);

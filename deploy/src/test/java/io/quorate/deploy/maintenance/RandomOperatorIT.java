@@ -54,6 +54,7 @@ import org.junit.jupiter.api.Test;
 @Tag("maintenance")
 @Tag("operator")
 @Tag("slow")
+@Tag("extended")
 @Requires(
         namespaces = true,
         tools = {"gcc", "iptables"})

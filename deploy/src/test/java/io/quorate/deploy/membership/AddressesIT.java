@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("slow")
 @Timeout(900)
 @Tag("membership")
+@Tag("extended")
 @Requires(namespaces = true)
 class AddressesIT {
     private static final Duration WAIT = Duration.ofMinutes(3);

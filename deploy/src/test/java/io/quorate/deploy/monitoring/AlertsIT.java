@@ -45,6 +45,7 @@ class AlertsIT {
 
     private final List<Map<String, Object>> expectations = new ArrayList<>();
 
+    @Tag("extended")
     @Test
     void a_failover_alone_does_not_page_but_a_missing_node_or_lost_majority_does() throws IOException {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {

@@ -107,6 +107,7 @@ class PageIT {
         browser.checkOnAllScreens("failover");
     }
 
+    @Tag("extended")
     @Test
     void shows_backups_and_pending_restarts_but_no_parameter_values() throws IOException {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3));

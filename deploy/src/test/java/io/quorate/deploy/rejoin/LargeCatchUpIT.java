@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 @Tag("rejoin")
 @Tag("large")
+@Tag("extended")
 class LargeCatchUpIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(180 + LargeDatabase.MEGABYTES / 10);
     private static final String CONTENT = "SELECT count(*) || ' ' || sum(id) FROM later";

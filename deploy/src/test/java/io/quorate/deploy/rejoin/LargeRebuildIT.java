@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 @Tag("rejoin")
 @Tag("large")
+@Tag("extended")
 class LargeRebuildIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(180 + LargeDatabase.MEGABYTES / 10);
 

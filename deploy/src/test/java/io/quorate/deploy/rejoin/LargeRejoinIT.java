@@ -40,6 +40,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("slow")
 @Tag("rejoin")
 @Tag("large")
+@Tag("extended")
 class LargeRejoinIT {
     private static final int ROUNDS = Integer.getInteger("failover.rounds", 2);
     private static final Duration STEP = Duration.ofMinutes(20);

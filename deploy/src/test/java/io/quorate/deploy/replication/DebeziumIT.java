@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Changes the primary while Debezium and a subscriber read from failover slots, without any slot command. */
 @Tag("slow")
 @Tag("slots")
+@Tag("extended")
 @Requires(tools = "haproxy")
 class DebeziumIT {
     private static final int FAILOVERS = Integer.getInteger("logical.failovers", 4);

@@ -68,6 +68,7 @@ class SitesIT {
 
     @Tag("slow")
     @Requires(tools = {"vde-switch", "vde-wirefilter"})
+    @Tag("extended")
     @Test
     void three_sites_survive_the_loss_of_each_site_and_link() throws IOException, SQLException {
         loseSitesAndLinks(ClusterShape.ofData(3), ONE_EACH);
@@ -139,6 +140,7 @@ class SitesIT {
 
     @Tag("slow")
     @Requires(tools = {"vde-switch", "vde-wirefilter"})
+    @Tag("extended")
     @Test
     @Tag("round-trips")
     void long_round_trips_change_neither_the_primary_nor_the_synchronous_standbys() throws IOException, SQLException {
@@ -177,6 +179,7 @@ class SitesIT {
 
     @Tag("slow")
     @Requires(tools = {"vde-switch", "vde-wirefilter"})
+    @Tag("extended")
     @Test
     void a_cascaded_standby_saves_one_stream_and_needs_no_clone() throws IOException, SQLException {
         try (NetworkedCluster cluster = NetworkedCluster.up(FOUR_AND_A_WITNESS, TWO_AND_TWO, 40, 0);

@@ -69,6 +69,7 @@ class StandbyClusterIT {
     }
 
     @Tag("slow")
+    @Tag("extended")
     @Test
     void site_switchovers_lose_no_write_and_need_no_clone_even_if_processes_are_killed() throws Exception {
         createActive();

@@ -62,6 +62,7 @@ class StandbyClusterRoutesIT {
         hosts.close();
     }
 
+    @Tag("extended")
     @Test
     void five_site_switchovers_fail_no_transaction_and_a_missed_one_is_followed() throws Exception {
         create();

@@ -45,12 +45,14 @@ class PgBouncerIT {
         switchOverUnderPgbench(incident.cluster(), 1);
     }
 
+    @Tag("extended")
     @Test
     @Tag("slow")
     void repeated_switchovers_fail_no_transaction(Incident incident) throws IOException, SQLException {
         switchOverUnderPgbench(incident.cluster(), Integer.getInteger("pool.switchovers", 10));
     }
 
+    @Tag("extended")
     @Test
     @Tag("slow")
     void a_pool_certificate_and_auth_query_survive_ten_switchovers_and_a_failover(Incident incident)

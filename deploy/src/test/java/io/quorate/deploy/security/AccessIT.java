@@ -32,6 +32,7 @@ class AccessIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Duration POLL = Duration.ofMillis(100);
 
+    @Tag("extended")
     @Test
     void a_revocation_ends_open_streams_and_reaches_a_node_that_was_down() throws Exception {
         try (LocalCluster cluster = LocalCluster.up(3, Map.of());

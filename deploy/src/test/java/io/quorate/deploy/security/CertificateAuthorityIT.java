@@ -32,6 +32,7 @@ class CertificateAuthorityIT {
     private static final List<String> PASSWORDS = List.of("replication.password", "application.password");
     private static final String FILE = "quorate-agent.yaml";
 
+    @Tag("extended")
     @Test
     void a_node_comes_back_after_all_others_were_replaced() throws IOException {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(3))) {

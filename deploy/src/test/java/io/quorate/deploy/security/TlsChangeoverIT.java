@@ -58,6 +58,7 @@ class TlsChangeoverIT {
      * Kills the agents of a standby and of the primary in each phase. The third agent is restarted only when the status
      * asks for it.
      */
+    @Tag("extended")
     @Test
     void killing_agents_in_any_phase_loses_no_row_and_the_migration_continues() throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(3, LEASE)) {

@@ -59,6 +59,7 @@ class InitdbOptionsIT {
         }
     }
 
+    @Tag("extended")
     @Test
     @Requires(namespaces = true)
     void clones_rewinds_restores_and_upgrades_keep_the_options() throws IOException {

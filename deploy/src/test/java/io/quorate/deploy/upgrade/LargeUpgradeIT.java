@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 @Tag("upgrade")
 @Tag("large")
+@Tag("extended")
 class LargeUpgradeIT {
     private static final int SMALL_MEGABYTES = 10;
 
