@@ -35,6 +35,11 @@ class SyncPlanInterruptionTest {
     private static final Incarnation SECOND = new Incarnation("0000000000000002");
     private static final Set<NodeId> OTHER_DATA_NODES = Set.of(node(0), node(1), node(2), node(3));
 
+    @Test
+    void the_plan_passes_the_exploration_that_detects_the_faulty_plans() {
+        assertThat(faultsOf(SyncPlan::next)).isEmpty();
+    }
+
     @Tag("slow")
     @Test
     void four_standbys_come_and_go_with_one_to_three_acknowledgements() {
