@@ -118,6 +118,42 @@ class BlockedPortTest {
                 .isInstanceOf(isRefused ? Preflight.Refused.class : Preflight.Ready.class);
     }
 
+    /** The previous primary does not become a standby if its node is being stopped. */
+    @Test
+    void a_strict_switchover_prefers_a_target_that_every_standby_can_reach() {
+        Host primary = start(false, Durability.STRICT, 0);
+        NodeId first = other(primary, 0).id();
+        NodeId second = other(primary, 1).id();
+
+        world.network().filterPort(second, first, PortFilter.DROP);
+
+        assertThat(runUntil(40, () -> !PortEvidence.failingNodes(view(), first).isEmpty()))
+                .isTrue();
+        assertThat(runUntil(
+                        5,
+                        () -> !((Preflight.Ready) SwitchoverPreflight.check(view(), Optional.empty()))
+                                .to()
+                                .equals(second)))
+                .isFalse();
+    }
+
+    @Test
+    void a_strict_switchover_does_not_count_on_a_standby_that_is_not_streaming() {
+        Host primary = start(false, Durability.STRICT, 0);
+        NodeId target = other(primary, 0).id();
+        NodeId third = other(primary, 1).id();
+
+        world.network().filterPort(primary.id(), target, PortFilter.DROP);
+        world.network().filterPort(third, primary.id(), PortFilter.DROP);
+
+        assertThat(runUntil(
+                        90,
+                        () -> !PortEvidence.failingNodes(view(), target).isEmpty()
+                                && !view().streamsFromPrimary(third)))
+                .isTrue();
+        assertThat(SwitchoverPreflight.check(view(), Optional.of(target))).isInstanceOf(Preflight.Refused.class);
+    }
+
     @Test
     void a_blocked_standby_is_not_elected_although_it_has_the_most_wal() {
         Host old = start(false, Durability.QUORUM);

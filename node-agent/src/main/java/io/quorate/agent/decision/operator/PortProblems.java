@@ -44,18 +44,22 @@ final class PortProblems {
     /** Describes why the standby's port would keep it from accepting writes as the primary, if it would. */
     static Optional<String> ofTarget(ClusterView view, NodeId node) {
         List<NodeId> failing = PortEvidence.failingNodes(view, node);
-        List<NodeId> standbys = view.promotableExcept(Optional.of(node)).stream()
-                .filter(Member::canBeSynchronous)
-                .map(Member::id)
-                .filter(view::isReachable)
+        List<NodeId> connecting = DegradedSwitchover.synchronousCandidates(view, node).stream()
+                .filter(standby -> !failing.contains(standby))
                 .toList();
-        List<NodeId> connecting =
-                standbys.stream().filter(standby -> !failing.contains(standby)).toList();
-        boolean wouldBlock = view.state().settings().durability() == Durability.STRICT
-                && connecting.size() < standbys.size()
+        boolean wouldBlock = losesStrictStandby(view, node)
                 && new SiteSelection(view.state(), node).usable(connecting)
                         < view.state().settings().acknowledgements();
-        return wouldBlock ? Optional.of(describe(view, node)) : ofStandby(view, node);
+        return wouldBlock
+                ? Optional.of(failures(view, node) + ", so commits would block under durability strict")
+                : ofStandby(view, node);
+    }
+
+    /** Returns true if durability is strict and a node that could confirm the target's commits cannot reach it. */
+    static boolean losesStrictStandby(ClusterView view, NodeId target) {
+        return view.state().settings().durability() == Durability.STRICT
+                && DegradedSwitchover.synchronousCandidates(view, target).stream()
+                        .anyMatch(PortEvidence.failingNodes(view, target)::contains);
     }
 
     /** Describes the standby's blocked port, if it has one. */
@@ -71,10 +75,13 @@ final class PortProblems {
     }
 
     private static String describe(ClusterView view, NodeId node) {
+        return failures(view, node) + ", although the server answers locally";
+    }
+
+    private static String failures(ClusterView view, NodeId node) {
         return Wording.list(PortEvidence.failingNodes(view, node)) + " cannot reach the PostgreSQL port of " + node
                 + " at "
-                + Objects.requireNonNull(view.state().members().get(node)).postgresAddress()
-                + ", although the server answers locally";
+                + Objects.requireNonNull(view.state().members().get(node)).postgresAddress();
     }
 
     private static Hint wayOut(ClusterView view, Member primary) {

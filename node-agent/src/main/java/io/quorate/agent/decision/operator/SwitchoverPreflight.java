@@ -67,7 +67,8 @@ public final class SwitchoverPreflight {
      * Checks whether a switchover to the target is possible.
      *
      * @param target a cluster member, or empty to choose a standby: one without known damage, then one that can catch up in time, then one with
-     *     usable copies of the replication slots, then one that is not degraded, then by site, then by highest priority, then by least WAL to replay, then by name
+     *     usable copies of the replication slots, then under strict durability one that all standbys can reach,
+     *     then one that is not degraded, then by site, then by highest priority, then by least WAL to replay, then by name
      */
     public static Preflight check(ClusterView view, Optional<NodeId> target) {
         List<String> refusals = PRIMARY.refusals(view);
@@ -139,6 +140,7 @@ public final class SwitchoverPreflight {
                 .thenComparing(member -> CatchUpTime.obstacle(view, member.id()).isPresent())
                 .thenComparing(
                         member -> SlotProtection.obstacle(view, member.id()).isPresent())
+                .thenComparing(member -> PortProblems.losesStrictStandby(view, member.id()))
                 .thenComparing(member -> !Degradation.of(view, member.id()).isEmpty())
                 .thenComparingInt(member -> Candidacy.siteRank(view.state(), member.id()))
                 .thenComparing(Member::priority, Comparator.reverseOrder())
