@@ -3,6 +3,7 @@ package io.quorate.agent.decision;
 import io.quorate.agent.decision.sync.StandbySelection;
 import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.SlotReport;
 import io.quorate.common.Hint;
 import io.quorate.consensus.command.Promise;
@@ -64,6 +65,17 @@ public record Candidacy(
         return of(
                 withoutLease(view),
                 view.state().lease().isEmpty() ? new ActualPromises(view.state()) : new PredictedPromises(view));
+    }
+
+    /**
+     * Predicts the election after the loss of the lease holder and the given nodes. A cascaded standby receives WAL until
+     * that moment, so its promise is predicted with the report of its lost upstream.
+     */
+    public static Candidacy afterLossOf(ClusterView view, Set<NodeId> lost) {
+        ClusterView vacant = PredictedPromises.afterHolderFailure(view);
+        Map<NodeId, SeenStatus> remaining = new TreeMap<>(vacant.statuses());
+        remaining.keySet().removeAll(lost);
+        return of(new ClusterView(vacant.state(), remaining, view.reachableWithin()), new PredictedPromises(view));
     }
 
     /**

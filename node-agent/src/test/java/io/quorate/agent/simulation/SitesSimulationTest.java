@@ -51,6 +51,14 @@ class SitesSimulationTest {
         System.out.println("predictions: " + counts);
     }
 
+    /** With this seed, n3 takes over after the loss of the primary n1 and of its own upstream n2. */
+    @Test
+    void the_prediction_includes_a_standby_whose_upstream_is_lost() {
+        try (Run run = new Run(SiteProfile.draw(144727606100147L, ClusterProfile.Machines.GOOD, Parts.SITES))) {
+            assertThat(checkPrediction(run)).isEqualTo(Outcome.FAILS_OVER.name());
+        }
+    }
+
     private static String checkPrediction(Run run) {
         run.settle();
         World world = run.world;

@@ -5,7 +5,6 @@ import io.quorate.agent.decision.Obstacle;
 import io.quorate.agent.decision.Wording;
 import io.quorate.agent.decision.sync.SiteSelection;
 import io.quorate.agent.observation.ClusterView;
-import io.quorate.agent.observation.SeenStatus;
 import io.quorate.common.ProblemCode;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.command.Promises;
@@ -15,9 +14,7 @@ import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.SyncReplication;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -113,12 +110,7 @@ public record Loss(String site, Set<NodeId> nodes, Outcome outcome, boolean mayL
 
     private static Result election(ClusterView view, Set<NodeId> lost, List<NodeId> standbys) {
         ClusterState state = view.state();
-        Map<NodeId, SeenStatus> remaining = new HashMap<>(view.statuses());
-        // Candidacy reads the primary's last position, and then removes the primary itself.
-        remaining
-                .keySet()
-                .removeIf(node -> lost.contains(node) && !view.holder().equals(Optional.of(node)));
-        Candidacy candidacy = Candidacy.of(new ClusterView(state, remaining, view.reachableWithin()));
+        Candidacy candidacy = Candidacy.afterLossOf(view, lost);
         Optional<Obstacle> obstacle = candidacy.choice().obstacle();
         if (obstacle.isPresent()) {
             return new Result(
