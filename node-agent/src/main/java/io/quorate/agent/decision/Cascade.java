@@ -8,6 +8,7 @@ import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.NodeView;
 import io.quorate.agent.observation.SeenStatus;
 import io.quorate.agent.observation.SlotReport;
+import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Member;
@@ -95,6 +96,8 @@ public record Cascade(ClusterView view, NodeId node) {
         return state.established().stream()
                         .flatMap(record -> record.members().keySet().stream())
                         .filter(other -> new Cascade(view, other).configured().isEmpty())
+                        // Under strict durability, a lost standby stays in the record until another can replace it.
+                        .filter(other -> state.settings().requiredStandbys() == 0 || receivesWal(other))
                         .filter(other -> sites.isRemote(other) || !sites.isRemote(node))
                         .filter(other -> member.priority() == 0
                                 || state.latestMember(other)
@@ -102,6 +105,12 @@ public record Cascade(ClusterView view, NodeId node) {
                                         .isPresent())
                         .count()
                 < state.settings().acknowledgements();
+    }
+
+    private boolean receivesWal(NodeId standby) {
+        return view.streamsFromPrimary(standby)
+                && view.fresh(standby).orElseThrow().remarks().problems().stream()
+                        .noneMatch(problem -> problem.code() == ProblemCode.WAL_NOT_ARRIVING);
     }
 
     /** Returns the standby at which this node's WAL receiver must point, or empty for the primary. */

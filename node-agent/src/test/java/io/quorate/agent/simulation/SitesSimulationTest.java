@@ -144,6 +144,29 @@ class SitesSimulationTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"power", "link", "receiver", "server"})
+    void a_cascaded_standby_replaces_a_lost_standby_for_which_strict_commits_wait(String fault) {
+        try (Run run = Run.of(1, "abbcw", true)) {
+            run.settle();
+            run.setPolicy(Map.of("durability", "strict", "acknowledgements", "2"));
+            NodeId lost = new NodeId("n4");
+            assertThat(run.until(20, () -> run.synchronous().equals(Set.of(new NodeId("n2"), lost))))
+                    .isTrue();
+
+            Host host = run.world.host(lost);
+            switch (fault) {
+                case "power" -> host.powerOff();
+                case "link" -> run.cut(lost, run.primary());
+                case "receiver" -> host.postgres().freezeReceiver();
+                default -> host.postgres().hang();
+            }
+            run.until(2, () -> false);
+
+            assertThat(run.acknowledgesWithin(15)).as(run.world::toString).isTrue();
+        }
+    }
+
     @Test
     void an_upstream_that_stalls_without_noticing_does_not_block_commits() {
         try (Run run = Run.of(1, "abb", true)) {
@@ -308,7 +331,11 @@ class SitesSimulationTest {
         }
 
         void setPolicy(String name, String value) {
-            ClusterSettings policy = PolicyAssignments.apply(ClusterSettings.DEFAULT, Map.of(name, value));
+            setPolicy(Map.of(name, value));
+        }
+
+        void setPolicy(Map<String, String> values) {
+            ClusterSettings policy = PolicyAssignments.apply(ClusterSettings.DEFAULT, values);
             world.submit(new ChangePolicy(new PolicyVersion(1, policy, "ops", 0)));
             assertThat(until(10, () -> world.newest().activeSettings().equals(policy)))
                     .isTrue();
