@@ -107,10 +107,14 @@ public record Cascade(ClusterView view, NodeId node) {
                 < state.settings().acknowledgements();
     }
 
+    /** Does not need the report of the primary, which is missing from the view that the primary itself passes. */
     private boolean receivesWal(NodeId standby) {
-        return view.streamsFromPrimary(standby)
-                && view.fresh(standby).orElseThrow().remarks().problems().stream()
-                        .noneMatch(problem -> problem.code() == ProblemCode.WAL_NOT_ARRIVING);
+        return view.fresh(standby)
+                .filter(status -> status.state() == NodeState.STREAMING
+                        && status.upstream().equals(view.holder()))
+                .filter(status -> status.remarks().problems().stream()
+                        .noneMatch(problem -> problem.code() == ProblemCode.WAL_NOT_ARRIVING))
+                .isPresent();
     }
 
     /** Returns the standby at which this node's WAL receiver must point, or empty for the primary. */

@@ -164,6 +164,14 @@ class SitesSimulationTest {
             run.until(2, () -> false);
 
             assertThat(run.acknowledgesWithin(15)).as(run.world::toString).isTrue();
+
+            if (host.isOff()) {
+                host.powerOn();
+                SimPostgres cascaded = run.world.host(new NodeId("n3")).postgres();
+                assertThat(run.until(60, () -> cascaded.upstream().equals(Optional.of(new NodeId("n2")))))
+                        .as("n3 returns to its upstream")
+                        .isTrue();
+            }
         }
     }
 
