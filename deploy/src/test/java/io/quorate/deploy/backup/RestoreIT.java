@@ -192,6 +192,12 @@ class RestoreIT {
         LocalCluster cluster = LocalCluster.up(1, Map.of());
         try (BackupRepository backups = new BackupRepository(cluster)) {
             backups.turnOn();
+            cluster.awaitThat(
+                    "the agent knows the position of the new archive",
+                    LONG,
+                    () -> cluster.run("clusterctl", "check", "--nagios", "archive")
+                            .stdout()
+                            .contains(" behind; "));
             cluster.succeed("clusterctl", "settings", "set", "archive_command=false");
             backups.sql("CREATE TABLE t AS SELECT 1 AS id");
             backups.sql("SELECT pg_switch_wal()");

@@ -108,12 +108,13 @@ class SlowDiskIT {
             return cluster.run("clusterctl", "switchover", "--yes");
         } finally {
             Path members = group.resolve("cgroup.procs");
-            for (int round = 0; round < 10 && !Files.readAllLines(members).isEmpty(); round++) {
+            // The kernel does not move a process that is exiting, and it keeps the group until that process is gone.
+            cluster.awaitThat("the control group is removed", HEALTHY, () -> {
                 for (String pid : Files.readAllLines(members)) {
                     move(pid, BLKIO);
                 }
-            }
-            Files.delete(group);
+                return group.toFile().delete();
+            });
         }
     }
 
