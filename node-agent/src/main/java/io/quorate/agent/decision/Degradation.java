@@ -49,6 +49,11 @@ public record Degradation(NodeId node, Resource resource, Latency latency, int o
         return latency.sustainedMs() >= SLOW_MS;
     }
 
+    /** Returns true if the delay still occurs. The other figures stay high for up to 8 s after a repair. */
+    public boolean isOngoing() {
+        return latency.recentMs() >= SLOW_MS;
+    }
+
     public boolean delaysCommits() {
         return resource != Resource.RAFT_DISK;
     }

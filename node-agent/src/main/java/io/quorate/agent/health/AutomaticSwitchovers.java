@@ -98,7 +98,8 @@ public final class AutomaticSwitchovers {
         degraded.requestIfDue(
                 view.state(),
                 healthier.filter(to -> obstacle.isEmpty()),
-                PortEvidence.isPrimaryUnreachable(view) ? Duration.ZERO : BEFORE_SWITCHOVER);
+                PortEvidence.isPrimaryUnreachable(view) ? Duration.ZERO : BEFORE_SWITCHOVER,
+                DegradedSwitchover.isReasonOngoing(view, self));
         failback.requestIfDue(
                 view.state(),
                 Failback.target(view, self),
@@ -124,14 +125,21 @@ public final class AutomaticSwitchovers {
             this.interval = interval;
         }
 
-        /** Requests the switchover once there has been a target for the whole delay, and at most once in each interval. */
         void requestIfDue(ClusterState state, Optional<NodeId> target, Duration delay) {
+            requestIfDue(state, target, delay, true);
+        }
+
+        /**
+         * Requests the switchover once there has been a target for the whole delay, and at most once in each interval. The
+         * request waits for a moment at which its reason is ongoing.
+         */
+        void requestIfDue(ClusterState state, Optional<NodeId> target, Duration delay, boolean isOngoing) {
             long now = System.nanoTime();
             if (target.isEmpty()) {
                 possibleSince = now;
                 return;
             }
-            if (now - possibleSince < delay.toNanos() || now - earliest < 0) {
+            if (!isOngoing || now - possibleSince < delay.toNanos() || now - earliest < 0) {
                 return;
             }
             BeginSwitchover command = new BeginSwitchover(

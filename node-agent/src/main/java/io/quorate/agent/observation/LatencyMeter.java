@@ -13,6 +13,7 @@ import java.util.stream.IntStream;
 public final class LatencyMeter {
     private static final int PERIODS = 5;
     private static final long PERIOD_NANOS = Duration.ofSeconds(4).toNanos();
+    private static final long RECENT_NANOS = Duration.ofSeconds(3).toNanos();
 
     /** Linux retransmits a lost packet after at least 200 ms. */
     private static final long LATE_MS = 190;
@@ -83,10 +84,15 @@ public final class LatencyMeter {
         if (means.length == 0) {
             return Optional.empty();
         }
+        int latest = excess(all.get(all.size() - 1));
         return Optional.of(new Latency(
                 means.length < PERIODS - 1 ? 0 : means[means.length - (PERIODS - 1)],
                 means[means.length / 2],
-                excess(all.get(all.size() - 1)),
+                all.stream()
+                        .filter(each -> nanos - each.end() < RECENT_NANOS)
+                        .mapToInt(this::excess)
+                        .reduce(latest, Math::max),
+                latest,
                 (int) (100
                         * all.stream().filter(each -> excess(each) >= LATE_MS).count()
                         / all.size())));

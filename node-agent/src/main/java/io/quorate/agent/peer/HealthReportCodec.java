@@ -55,6 +55,7 @@ final class HealthReportCodec {
         return LatencyFigures.newBuilder()
                 .setSustainedMs(latency.sustainedMs())
                 .setTypicalMs(latency.typicalMs())
+                .setRecentMs(latency.recentMs())
                 .setLatestMs(latency.latestMs())
                 .setLatePercent(latency.latePercent())
                 .build();
@@ -105,6 +106,10 @@ final class HealthReportCodec {
 
     private static Latency latency(LatencyFigures message) {
         return new Latency(
-                message.getSustainedMs(), message.getTypicalMs(), message.getLatestMs(), message.getLatePercent());
+                message.getSustainedMs(),
+                message.getTypicalMs(),
+                message.hasRecentMs() ? message.getRecentMs() : message.getSustainedMs(),
+                message.getLatestMs(),
+                message.getLatePercent());
     }
 }

@@ -149,6 +149,9 @@ class HttpReferenceTest {
 
     private static Latencies flushes(int millis) {
         return new Latencies(
-                Optional.of(new Latency(millis, millis, millis, 0)), Optional.empty(), Map.of(), Optional.empty());
+                Optional.of(new Latency(millis, millis, millis, millis, 0)),
+                Optional.empty(),
+                Map.of(),
+                Optional.empty());
     }
 }

@@ -22,7 +22,7 @@ class LatencyMeterTest {
     @Test
     void a_lasting_delay_is_reported_until_it_ends() {
         repeat(40, 10);
-        assertThat(repeat(30, 310)).isEqualTo(new Latency(300, 300, 300, 100));
+        assertThat(repeat(30, 310)).isEqualTo(new Latency(300, 300, 300, 300, 100));
         assertThat(repeat(17, 10).sustainedMs()).isZero();
         assertThat(meter.read(now + 20_000 * MS)).isEmpty();
     }

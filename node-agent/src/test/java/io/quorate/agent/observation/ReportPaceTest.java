@@ -46,7 +46,7 @@ class ReportPaceTest {
     @Test
     void no_report_is_left_out_after_a_late_round_trip() {
         NodeStatus status = IDLE.withHealth(HealthReport.UNCHECKED);
-        pace.sent(status.withLinks(Map.of(ClusterStates.NODE_B, new Latency(0, 0, 0, 2))), 0);
+        pace.sent(status.withLinks(Map.of(ClusterStates.NODE_B, new Latency(0, 0, 0, 0, 2))), 0);
         assertThat(pace.canWait(status, HEALTHY, Map.of(), SECOND)).isFalse();
     }
 

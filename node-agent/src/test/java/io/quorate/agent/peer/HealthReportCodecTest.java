@@ -4,13 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.observation.HealthCondition;
 import io.quorate.agent.observation.HealthReport;
+import io.quorate.agent.observation.Latencies;
+import io.quorate.agent.observation.Latency;
 import io.quorate.agent.observation.MissingData;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.RelationPath;
 import io.quorate.consensus.codec.CodecException;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.proto.v1.HealthFigures;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -37,6 +41,19 @@ class HealthReportCodecTest {
                 NodeStatusCodec.decode(message.toBuilder().clearHealth().build());
         assertThat(withoutField.remarks().health()).isEmpty();
         assertThat(withoutField.problems()).containsExactly(HealthCondition.XID_LIMIT.summary() + ": database \"a b\"");
+    }
+
+    @Test
+    void the_sustained_delay_replaces_a_recent_one_that_an_earlier_version_does_not_report() {
+        HealthReport report = REPORT.withLatencies(new Latencies(
+                Optional.of(new Latency(900, 800, 0, 0, 50)), Optional.empty(), Map.of(), Optional.empty()));
+
+        HealthFigures.Builder message = HealthReportCodec.encode(report).toBuilder();
+
+        assertThat(HealthReportCodec.decode(message.build())).isEqualTo(report);
+        message.getWalDiskBuilder().clearRecentMs();
+        assertThat(HealthReportCodec.decode(message.build()).latencies().walDisk())
+                .contains(new Latency(900, 800, 900, 0, 50));
     }
 
     @Test

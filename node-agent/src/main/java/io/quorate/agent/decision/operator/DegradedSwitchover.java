@@ -14,6 +14,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Decides whether a degraded primary should hand over, and to which standby. This class has no side effects. */
 public final class DegradedSwitchover {
@@ -37,9 +38,23 @@ public final class DegradedSwitchover {
                 : Optional.empty();
     }
 
+    /**
+     * Returns false if the primary may have recovered. The target does not depend on this, because each good period of a
+     * flapping link would then restart the wait for the switchover.
+     */
+    public static boolean isReasonOngoing(ClusterView given, NodeId primary) {
+        ClusterView view = given.toleratingGaps();
+        return PortEvidence.isPrimaryUnreachable(view)
+                || severeDelays(view, primary).anyMatch(Degradation::isOngoing);
+    }
+
     private static boolean isNeeded(ClusterView view, NodeId primary) {
         return PortEvidence.isPrimaryUnreachable(view)
-                || Degradation.of(view, primary).stream().anyMatch(each -> each.delaysCommits() && each.isSevere());
+                || severeDelays(view, primary).findAny().isPresent();
+    }
+
+    private static Stream<Degradation> severeDelays(ClusterView view, NodeId primary) {
+        return Degradation.of(view, primary).stream().filter(each -> each.delaysCommits() && each.isSevere());
     }
 
     /** Returns the best healthy standby, preferably one that leaves the primary role in its site. */

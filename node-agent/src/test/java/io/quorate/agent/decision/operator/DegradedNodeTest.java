@@ -9,6 +9,7 @@ import io.quorate.agent.observation.ClusterView;
 import io.quorate.agent.observation.HealthReport;
 import io.quorate.agent.observation.Latencies;
 import io.quorate.agent.observation.Latency;
+import io.quorate.agent.observation.LatencyMeter;
 import io.quorate.agent.peer.StatusBuilder;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.MemberKind;
@@ -19,6 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Test;
 
 final class DegradedNodeTest {
@@ -85,11 +88,52 @@ final class DegradedNodeTest {
     }
 
     @Test
+    void a_delay_that_ended_three_seconds_ago_causes_no_switchover() {
+        assertThat(DegradedSwitchover.isReasonOngoing(linksAfter(20, second -> true), A))
+                .isTrue();
+        ClusterView repaired = linksAfter(23, second -> second < 20);
+        assertThat(problem(repaired).node()).contains(A);
+        assertThat(DegradedSwitchover.isReasonOngoing(repaired, A)).isFalse();
+        assertThat(DegradedSwitchover.isReasonOngoing(disks(1000, 2, 3).view(), A))
+                .isTrue();
+    }
+
+    @Test
+    void a_flapping_link_keeps_its_target_and_causes_the_switchover_after_its_next_outage() {
+        IntPredicate isDown = second -> second % 6 < 3;
+        for (int seconds = 24; seconds < 30; seconds++) {
+            assertThat(DegradedSwitchover.target(linksAfter(seconds, isDown), A))
+                    .contains(B);
+        }
+        assertThat(DegradedSwitchover.isReasonOngoing(linksAfter(29, isDown), A))
+                .isTrue();
+    }
+
+    @Test
     void a_coordinator_that_hears_a_majority_does_not_report_a_lost_quorum() {
         AnswerSource unconfirmed = new AnswerSource(B, Optional.of(B), 1, true, false, Optional.empty());
         assertThat(ProblemFinder.find(TestCluster.healthy().view(), unconfirmed))
                 .extracting(Finding::code)
                 .containsExactly("raft_log_slow");
+    }
+
+    /** Sends a report to the primary in each second, which times out in the selected seconds. */
+    private static ClusterView linksAfter(int seconds, IntPredicate fails) {
+        LatencyMeter meter = LatencyMeter.ofLink();
+        for (int second = 0; second < seconds; second++) {
+            long begin = TimeUnit.SECONDS.toNanos(second);
+            meter.begin(begin);
+            meter.end(begin + TimeUnit.MILLISECONDS.toNanos(fails.test(second) ? 1000 : 1), !fails.test(second));
+        }
+        Latency toPrimary = meter.read(TimeUnit.SECONDS.toNanos(seconds)).orElseThrow();
+        TestCluster cluster = disks(2, 2, 2)
+                .reports(measured(B, 2, Map.of(A, toPrimary, C, steady(1, 0))))
+                .reports(measured(C, 2, Map.of(A, toPrimary, B, steady(1, 0))));
+        return cluster.view();
+    }
+
+    private static Latency steady(int millis, int latePercent) {
+        return new Latency(millis, millis, millis, millis, latePercent);
     }
 
     private static void assertManual(TestCluster cluster, String reason) {
@@ -114,13 +158,14 @@ final class DegradedNodeTest {
 
     private static StatusBuilder node(NodeId node, int flushMs, Map<NodeId, Integer> delays) {
         Map<NodeId, Latency> links = new TreeMap<>();
-        delays.forEach((to, millis) -> links.put(to, new Latency(millis, millis, millis, millis / 10)));
+        delays.forEach((to, millis) -> links.put(to, steady(millis, millis / 10)));
+        return measured(node, flushMs, links);
+    }
+
+    private static StatusBuilder measured(NodeId node, int flushMs, Map<NodeId, Latency> links) {
         HealthReport report = new HealthReport(true, List.of(), Optional.empty(), Optional.empty())
-                .withLatencies(new Latencies(
-                        Optional.of(new Latency(flushMs, flushMs, flushMs, 0)),
-                        Optional.empty(),
-                        links,
-                        Optional.empty()));
+                .withLatencies(
+                        new Latencies(Optional.of(steady(flushMs, 0)), Optional.empty(), links, Optional.empty()));
         StatusBuilder status =
                 node.equals(A) ? StatusBuilder.primary(node.name()) : StatusBuilder.standby(node.name(), "node-a");
         return status.remarks(status.build().withHealth(report).remarks());
