@@ -106,7 +106,8 @@ public record Degradation(NodeId node, Resource resource, Latency latency, int o
         if (toNode.size() < 2) {
             return Optional.empty();
         }
-        Latency best = Collections.min(toNode, Comparator.comparingInt(measure));
+        Latency best = Collections.min(toNode, Comparator.comparingInt(measure))
+                .withRecentMs(toNode.stream().mapToInt(Latency::recentMs).min().orElseThrow());
         return fastest(theirs.stream().flatMap(each -> others.stream().map(each::link)), 2)
                 .map(usual -> new Degradation(node, Resource.NETWORK, best, usual));
     }

@@ -9,4 +9,8 @@ package io.quorate.agent.observation;
  * @param latestMs the duration of the last attempt, or the age of the current one if that is longer
  * @param latePercent the share of the attempts that took as long as a TCP retransmission
  */
-public record Latency(int sustainedMs, int typicalMs, int recentMs, int latestMs, int latePercent) {}
+public record Latency(int sustainedMs, int typicalMs, int recentMs, int latestMs, int latePercent) {
+    public Latency withRecentMs(int millis) {
+        return new Latency(sustainedMs, typicalMs, millis, latestMs, latePercent);
+    }
+}

@@ -99,6 +99,15 @@ final class DegradedNodeTest {
     }
 
     @Test
+    void a_network_delay_has_ended_as_soon_as_one_voter_no_longer_measures_it() {
+        TestCluster cluster = disks(2, 2, 2)
+                .reports(node(B, 2, Map.of(A, 400, C, 1)))
+                .reports(measured(C, 2, Map.of(A, steady(500, 50).withRecentMs(0), B, steady(1, 0))));
+        assertThat(DegradedSwitchover.target(cluster.view(), A)).contains(B);
+        assertThat(DegradedSwitchover.isReasonOngoing(cluster.view(), A)).isFalse();
+    }
+
+    @Test
     void a_flapping_link_keeps_its_target_and_causes_the_switchover_after_its_next_outage() {
         IntPredicate isDown = second -> second % 6 < 3;
         for (int seconds = 24; seconds < 30; seconds++) {
