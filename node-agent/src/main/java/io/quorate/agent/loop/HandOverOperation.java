@@ -62,6 +62,7 @@ final class HandOverOperation {
     private final boolean mayPostpone;
     private final Limits limits;
     private final Supplier<Map<NodeId, SeenStatus>> statuses;
+    private final ReportTolerance tolerance;
 
     /** The end of the lease as the running step last saw it. A late renewal may extend the lease after PostgreSQL was killed. */
     private OptionalLong leaseEndNanos = OptionalLong.empty();
@@ -74,6 +75,7 @@ final class HandOverOperation {
      * @param stopped runs when the server has stopped, because the loop may have observed it running just before
      * @param mayPostpone whether there is still time to wait for a temporary obstacle to clear
      * @param statuses supplies the latest statuses of all nodes, including this one
+     * @param tolerance is shared by all attempts of the switchover
      */
     HandOverOperation(
             NodeParts parts,
@@ -84,7 +86,9 @@ final class HandOverOperation {
             Runnable stopped,
             boolean mayPostpone,
             Limits limits,
-            Supplier<Map<NodeId, SeenStatus>> statuses) {
+            Supplier<Map<NodeId, SeenStatus>> statuses,
+            ReportTolerance tolerance) {
+        this.tolerance = tolerance;
         this.statuses = statuses;
         this.limits = limits;
         this.stopped = stopped;
@@ -269,11 +273,9 @@ final class HandOverOperation {
         return new ClusterView(parts.log().applied().state(), statuses.get(), maxReportAge());
     }
 
-    /** The reports of a healthy target arrive with gaps if this node is leaving because of its link. */
     private Duration maxReportAge() {
-        return Degradation.isLikely(new ClusterView(view.state(), statuses.get(), SeenStatus.FRESH), parts.self())
-                ? SeenStatus.INTERMITTENT
-                : SeenStatus.FRESH;
+        return tolerance.maxAge(
+                switchover, new ClusterView(view.state(), statuses.get(), SeenStatus.FRESH), parts.self());
     }
 
     private Optional<NodeStatus> target() {

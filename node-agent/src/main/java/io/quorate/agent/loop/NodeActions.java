@@ -78,6 +78,7 @@ final class NodeActions {
     private final StandbyActions standby;
     private final StopActions stop;
     private final Supplier<Map<NodeId, SeenStatus>> statuses;
+    private final ReportTolerance reportTolerance = new ReportTolerance();
     private String notedFailure = "";
 
     NodeActions(
@@ -413,7 +414,8 @@ final class NodeActions {
                 emergencyStop::stoppedCleanly,
                 mayPostpone,
                 HandOverOperation.Limits.DEFAULT,
-                statuses);
+                statuses,
+                reportTolerance);
         operations.run(handOver::run, (result, observation) -> {
             if (result instanceof ActionResult.Done<HandOverOperation.Outcome> done) {
                 memory.handedOver(switchover.id(), done.value());

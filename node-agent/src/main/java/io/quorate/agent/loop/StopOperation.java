@@ -164,7 +164,16 @@ final class StopOperation {
         NodeId to = switchover.get().to();
         long start = parts.nanoTime().getAsLong();
         ActionResult<Outcome> ended = new HandOverOperation(
-                        parts, proposals, view, switchover.get(), phase, stopped, false, request.limits(), statuses)
+                        parts,
+                        proposals,
+                        view,
+                        switchover.get(),
+                        phase,
+                        stopped,
+                        false,
+                        request.limits(),
+                        statuses,
+                        new ReportTolerance())
                 .run();
         Optional<String> obstacle = obstacle(ended);
         if (obstacle.isPresent()) {

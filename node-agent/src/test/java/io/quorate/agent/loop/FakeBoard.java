@@ -1,5 +1,6 @@
 package io.quorate.agent.loop;
 
+import io.quorate.agent.observation.HealthReport;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.agent.observation.NodeStatus;
 import io.quorate.agent.observation.SeenStatus;
@@ -12,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
@@ -28,6 +30,8 @@ final class FakeBoard {
     private final Map<NodeId, NodeStatus> own = new TreeMap<>();
     private final Map<NodeId, Long> turns = new TreeMap<>();
     private final Map<NodeId, List<NodeRole>> roles = new TreeMap<>();
+    private volatile Optional<HealthReport> health = Optional.empty();
+    private volatile Set<NodeId> deaf = Set.of();
 
     /**
      * Creates an empty board.
@@ -60,7 +64,22 @@ final class FakeBoard {
                 freeze.hold();
                 return receivedBy(self);
             }
+
+            @Override
+            public Optional<HealthReport> reportedHealth() {
+                return health;
+            }
         };
+    }
+
+    /** Attaches the same health report to the later statuses of all nodes. */
+    void attach(HealthReport report) {
+        health = Optional.of(report);
+    }
+
+    /** Drops the later reports to exactly these nodes. */
+    void dropReportsTo(NodeId... nodes) {
+        deaf = Set.of(nodes);
     }
 
     /** Returns the number of completed iterations of the node's control loop. */
@@ -81,8 +100,8 @@ final class FakeBoard {
         NodeId from = status.node();
         for (FakePostgresServer server : world.all()) {
             NodeId to = server.node();
-            if (!to.equals(from) && world.reach(from, to)) {
-                receive(to, status);
+            if (!to.equals(from) && world.reach(from, to) && !deaf.contains(to)) {
+                receive(to, health.map(status::withHealth).orElse(status));
                 if (atOnce) {
                     wake.accept(to);
                 }

@@ -3,6 +3,9 @@ package io.quorate.agent.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.loop.FakeSteps.Step;
+import io.quorate.agent.observation.HealthReport;
+import io.quorate.agent.observation.Latencies;
+import io.quorate.agent.observation.Latency;
 import io.quorate.agent.observation.NodeRole;
 import io.quorate.common.ProblemCode;
 import io.quorate.consensus.command.ClusterCommand.BeginSwitchover;
@@ -11,6 +14,7 @@ import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Switchover;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -223,9 +227,68 @@ class HandOverScenarioTest {
         assertThat(cluster.state().lastSwitchover().orElseThrow().detail()).contains("SHUT_DOWN was made to fail");
     }
 
+    @Test
+    void a_switchover_from_a_flapping_link_survives_an_outage_after_the_measured_delay_has_fallen() {
+        postponeWithLateReports(50);
+
+        reportLatePercent(5);
+        silenceReportsToPrimary();
+        cluster.a().server().setUninterruptibleSessions(List.of());
+
+        cluster.passUntil(SOON, "node-b serves in epoch 2", () -> cluster.isServedIn(2));
+    }
+
+    @Test
+    void a_later_switchover_over_a_healthy_link_is_cancelled_by_the_same_outage() {
+        postponeWithLateReports(50);
+        cluster.propose(new EndSwitchover(1, false, "a test"));
+        postponeWithLateReports(5);
+
+        silenceReportsToPrimary();
+
+        assertThat(cluster.state().switchover()).isEmpty();
+        assertThat(cluster.state().lastSwitchover().orElseThrow().detail())
+                .isEqualTo("node-b is not streaming from this node");
+        assertThat(cluster.a().server().terminations()).isEmpty();
+    }
+
+    private void postponeWithLateReports(int percent) {
+        cluster.a().server().setUninterruptibleSessions(List.of("process 4711"));
+        reportLatePercent(percent);
+        begin();
+        cluster.pass(Duration.ofSeconds(2));
+        assertThat(cluster.state().switchover()).isPresent();
+    }
+
+    /** Lets the other nodes report that this share of their reports to node-a is late. */
+    private void reportLatePercent(int percent) {
+        Latency prompt = new Latency(1, 1, 1, 1, 0);
+        Latency late = new Latency(200, 200, 200, 200, percent);
+        HealthReport health = new HealthReport(true, List.of(), Optional.empty(), Optional.empty())
+                .withLatencies(new Latencies(
+                        Optional.of(prompt),
+                        Optional.empty(),
+                        Map.of(
+                                cluster.a().id(),
+                                late,
+                                cluster.b().id(),
+                                prompt,
+                                cluster.c().id(),
+                                prompt),
+                        Optional.empty()));
+        cluster.board().attach(health);
+        cluster.pass(Duration.ofSeconds(1));
+    }
+
+    private void silenceReportsToPrimary() {
+        cluster.board().dropReportsTo(cluster.a().id());
+        cluster.pass(Duration.ofSeconds(4));
+        cluster.board().dropReportsTo();
+    }
+
     private void begin() {
         BeginSwitchover asked = new BeginSwitchover(
-                1,
+                cluster.state().lastSwitchoverId() + 1,
                 Switchover.Kind.SWITCHOVER,
                 Optional.of(cluster.a().id()),
                 cluster.b().id(),

@@ -134,6 +134,10 @@ final class LoopCluster implements AutoCloseable {
         return node;
     }
 
+    FakeBoard board() {
+        return board;
+    }
+
     InMemoryLogs logs() {
         return logs;
     }

@@ -1,0 +1,29 @@
+package io.quorate.agent.loop;
+
+import io.quorate.agent.decision.Degradation;
+import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.observation.SeenStatus;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Switchover;
+import java.time.Duration;
+import java.util.OptionalLong;
+
+/**
+ * Decides how old the target's reports may be during a switchover. They arrive with gaps if the primary is leaving because
+ * of its link. This class is thread-safe.
+ */
+final class ReportTolerance {
+    private OptionalLong degradedSwitchover = OptionalLong.empty();
+
+    /**
+     * Tolerates gaps for the rest of a switchover once the primary has looked degraded in it. The target reports every new
+     * WAL position meanwhile, and these many prompt reports can hide the outages of a flapping link from the measurement.
+     */
+    synchronized Duration maxAge(Switchover switchover, ClusterView view, NodeId primary) {
+        OptionalLong current = OptionalLong.of(switchover.id());
+        if (Degradation.isLikely(view, primary)) {
+            degradedSwitchover = current;
+        }
+        return degradedSwitchover.equals(current) ? SeenStatus.INTERMITTENT : SeenStatus.FRESH;
+    }
+}
