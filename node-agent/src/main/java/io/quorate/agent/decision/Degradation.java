@@ -44,6 +44,10 @@ public record Degradation(NodeId node, Resource resource, Latency latency, int o
         return !find(view, node, Latency::typicalMs).isEmpty();
     }
 
+    public static boolean isLikelyOnNetwork(ClusterView view, NodeId node) {
+        return find(view, node, Latency::typicalMs).stream().anyMatch(each -> each.resource() == Resource.NETWORK);
+    }
+
     /** Returns true if the delay justifies an automatic action. */
     public boolean isSevere() {
         return latency.sustainedMs() >= SLOW_MS;

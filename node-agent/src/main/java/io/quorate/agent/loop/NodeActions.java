@@ -105,7 +105,15 @@ final class NodeActions {
         this.standby = new StandbyActions(parts, memory, requests, operations, wake, this::run);
         this.proposals = new BlockingProposals(parts.proposals(), parts.log(), parts.threads());
         this.stop = new StopActions(
-                parts, memory, proposals, statuses, emergencyStop::stoppedCleanly, operations, wake, this::run);
+                parts,
+                memory,
+                proposals,
+                statuses,
+                reportTolerance,
+                emergencyStop::stoppedCleanly,
+                operations,
+                wake,
+                this::run);
     }
 
     StopActions stop() {

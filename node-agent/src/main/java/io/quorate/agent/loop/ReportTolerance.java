@@ -16,14 +16,16 @@ final class ReportTolerance {
     private OptionalLong degradedSwitchover = OptionalLong.empty();
 
     /**
-     * Tolerates gaps for the rest of a switchover once the primary has looked degraded in it. The target reports every new
+     * Tolerates gaps for the rest of a switchover once the primary's link has looked degraded. The target reports every new
      * WAL position meanwhile, and these many prompt reports can hide the outages of a flapping link from the measurement.
      */
     synchronized Duration maxAge(Switchover switchover, ClusterView view, NodeId primary) {
         OptionalLong current = OptionalLong.of(switchover.id());
-        if (Degradation.isLikely(view, primary)) {
+        if (Degradation.isLikelyOnNetwork(view, primary)) {
             degradedSwitchover = current;
         }
-        return degradedSwitchover.equals(current) ? SeenStatus.INTERMITTENT : SeenStatus.FRESH;
+        return degradedSwitchover.equals(current) || Degradation.isLikely(view, primary)
+                ? SeenStatus.INTERMITTENT
+                : SeenStatus.FRESH;
     }
 }

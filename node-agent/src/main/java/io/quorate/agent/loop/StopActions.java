@@ -33,6 +33,7 @@ final class StopActions {
     private final LoopMemory memory;
     private final BlockingProposals proposals;
     private final Supplier<Map<NodeId, SeenStatus>> statuses;
+    private final ReportTolerance tolerance;
     private final Runnable onStopped;
     private final Operations operations;
     private final LoopExecutor wake;
@@ -53,6 +54,7 @@ final class StopActions {
             LoopMemory memory,
             BlockingProposals proposals,
             Supplier<Map<NodeId, SeenStatus>> statuses,
+            ReportTolerance tolerance,
             Runnable onStopped,
             Operations operations,
             LoopExecutor wake,
@@ -61,6 +63,7 @@ final class StopActions {
         this.memory = memory;
         this.proposals = proposals;
         this.statuses = statuses;
+        this.tolerance = tolerance;
         this.onStopped = onStopped;
         this.operations = operations;
         this.wake = wake;
@@ -114,7 +117,8 @@ final class StopActions {
                         view.state().lastEpoch(), what, view.state().pause().requestedBy()));
         StopOperation.Request stopRequest = new StopOperation.Request(
                 new Stopwatch(parts.nanoTime()), CLUSTER_STOP, report, new CompletableFuture<>());
-        StopOperation stop = new StopOperation(parts, proposals, view, statuses, stopRequest, phase, onStopped);
+        StopOperation stop =
+                new StopOperation(parts, proposals, view, statuses, tolerance, stopRequest, phase, onStopped);
         return runner.run(OperationCode.STOP.operation(), false, stop::runWithCluster, result -> {});
     }
 
@@ -126,7 +130,8 @@ final class StopActions {
     boolean perform(NodeView view) {
         StopOperation.Request stopRequest = request.orElseThrow();
         Consumer<Operation> phase = current -> wake.post(() -> memory.describeOperation(current));
-        StopOperation stop = new StopOperation(parts, proposals, view, statuses, stopRequest, phase, onStopped);
+        StopOperation stop =
+                new StopOperation(parts, proposals, view, statuses, tolerance, stopRequest, phase, onStopped);
         return runner.run(OperationCode.STOP.operation(), false, stop::run, result -> {
             if (result instanceof ActionResult.Done<Void>) {
                 parts.clock().end();

@@ -70,6 +70,7 @@ final class StopOperation {
     private final NodeView view;
     private final ClusterView cluster;
     private final Supplier<Map<NodeId, SeenStatus>> statuses;
+    private final ReportTolerance tolerance;
     private final Request request;
     private final Consumer<Operation> phase;
     private final Runnable stopped;
@@ -85,6 +86,7 @@ final class StopOperation {
             BlockingProposals proposals,
             NodeView view,
             Supplier<Map<NodeId, SeenStatus>> statuses,
+            ReportTolerance tolerance,
             Request request,
             Consumer<Operation> phase,
             Runnable stopped) {
@@ -93,6 +95,7 @@ final class StopOperation {
         this.view = view;
         this.cluster = new ClusterView(view.state(), statuses.get(), SeenStatus.FRESH);
         this.statuses = statuses;
+        this.tolerance = tolerance;
         this.request = request;
         this.phase = phase;
         this.stopped = stopped;
@@ -173,7 +176,7 @@ final class StopOperation {
                         false,
                         request.limits(),
                         statuses,
-                        new ReportTolerance())
+                        tolerance)
                 .run();
         Optional<String> obstacle = obstacle(ended);
         if (obstacle.isPresent()) {

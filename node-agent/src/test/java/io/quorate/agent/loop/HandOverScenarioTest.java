@@ -232,7 +232,9 @@ class HandOverScenarioTest {
         postponeWithLateReports(50);
 
         reportLatePercent(5);
-        silenceReportsToPrimary();
+        cluster.board().dropReportsTo(cluster.a().id());
+        cluster.pass(Duration.ofSeconds(4));
+        cluster.board().dropReportsTo();
         cluster.a().server().setUninterruptibleSessions(List.of());
 
         cluster.passUntil(SOON, "node-b serves in epoch 2", () -> cluster.isServedIn(2));
@@ -244,9 +246,12 @@ class HandOverScenarioTest {
         cluster.propose(new EndSwitchover(1, false, "a test"));
         postponeWithLateReports(5);
 
-        silenceReportsToPrimary();
+        cluster.board().dropReportsTo(cluster.a().id());
 
-        assertThat(cluster.state().switchover()).isEmpty();
+        cluster.passUntil(
+                Duration.ofMillis(5500),
+                "the switchover is cancelled",
+                () -> cluster.state().switchover().isEmpty());
         assertThat(cluster.state().lastSwitchover().orElseThrow().detail())
                 .isEqualTo("node-b is not streaming from this node");
         assertThat(cluster.a().server().terminations()).isEmpty();
@@ -278,12 +283,6 @@ class HandOverScenarioTest {
                         Optional.empty()));
         cluster.board().attach(health);
         cluster.pass(Duration.ofSeconds(1));
-    }
-
-    private void silenceReportsToPrimary() {
-        cluster.board().dropReportsTo(cluster.a().id());
-        cluster.pass(Duration.ofSeconds(4));
-        cluster.board().dropReportsTo();
     }
 
     private void begin() {
