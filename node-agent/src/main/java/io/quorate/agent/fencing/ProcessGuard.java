@@ -60,6 +60,11 @@ public final class ProcessGuard implements LeaseGuard {
         });
     }
 
+    /** Starts the guard if it is dead and an earlier agent has left a deadline. A deadline that has passed kills the server. */
+    public void resumeDeadline() {
+        boolean unused = attempted(() -> guard.isArmedUntil().isPresent() && guard.ensureRunning());
+    }
+
     @Override
     public GuardView restartMissing() {
         try {

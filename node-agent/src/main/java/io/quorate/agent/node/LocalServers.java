@@ -56,7 +56,7 @@ public final class LocalServers {
 
     /**
      * Creates the components for a running agent, and protects the agent from the server's load with the allowed
-     * methods.
+     * methods. If the server of an earlier agent has a lease deadline but no guard, this starts the guards.
      */
     public static LocalServer forAgent(AgentConfig config, Path guardScript, Set<ProtectionMethod> allowed)
             throws IOException, InterruptedException {
@@ -92,6 +92,11 @@ public final class LocalServers {
         ServerRepair upkeep = new ServerRepair(context);
         List<String> realTime = protection.map(LoadProtection::guardPrefix).orElse(List.of());
         Guard process = new Guard(guardScript, realTime, data, lease, clock, boot);
+        ProcessGuard guard = new ProcessGuard(process, clock);
+        if (protection.isPresent() && last.isRunning()) {
+            // The control loop starts only after the Raft log, which can take longer than the rest of the lease.
+            guard.resumeDeadline();
+        }
         StopTimeWatch stopTimeWatch =
                 new StopTimeWatch(guardScript, realTime, lease, clock, boot, config.guardStopTimeFloor());
         Optional<LoadWatch> load =
@@ -100,7 +105,7 @@ public final class LocalServers {
                 false,
                 server,
                 processes,
-                new ProcessGuard(process, clock),
+                guard,
                 Optional.of(process),
                 new KillAndFence(
                         new DataDirectoryProcesses(data, last, own::isForeign),
