@@ -138,13 +138,10 @@ class FailoverScenarioTest {
         Awaitility.await("the loop was asked to stop, or its Raft log has failed")
                 .atMost(Duration.ofSeconds(10))
                 .until(() -> !stopping.isAlive() || stopping.getState() == Thread.State.TIMED_WAITING);
-        long turns = cluster.a().turns();
         cluster.a().server().freeze().end();
         stopping.join();
 
-        Awaitility.await("the loop iteration has finished")
-                .atMost(Duration.ofSeconds(10))
-                .until(() -> cluster.a().turns() > turns);
+        cluster.a().server().freeze().awaitLoopExit();
         assertThat(cluster.a().exits()).as(cluster.toString()).isEmpty();
         assertThat(cluster.a().server().terminations()).isEmpty();
     }

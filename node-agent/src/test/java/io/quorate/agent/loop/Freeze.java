@@ -9,7 +9,7 @@ import org.awaitility.Awaitility;
  */
 final class Freeze {
     private volatile Optional<Gate> gate = Optional.empty();
-    private volatile boolean hasHeldLoop;
+    private volatile Optional<Thread> heldLoop = Optional.empty();
 
     void begin() {
         gate = Optional.of(new Gate("frozen agent"));
@@ -24,7 +24,13 @@ final class Freeze {
     /** Starts the freeze, and waits until the loop is blocked. Another thread of the agent can be blocked earlier. */
     void awaitLoopHeld() {
         begin();
-        Awaitility.await("the loop is blocked").until(() -> hasHeldLoop);
+        Awaitility.await("the loop is blocked").until(() -> heldLoop.isPresent());
+    }
+
+    /** Waits until the loop that was blocked has exited. */
+    void awaitLoopExit() {
+        Thread loop = heldLoop.orElseThrow();
+        Awaitility.await("the loop has exited").until(() -> !loop.isAlive());
     }
 
     /** Ends the freeze. A released call may immediately run into another freeze. */
@@ -41,7 +47,7 @@ final class Freeze {
     /** Blocks while the freeze is on. This is called wherever the agent calls one of its ports. */
     void hold() {
         if (isOn() && Thread.currentThread().getName().equals("agent-loop")) {
-            hasHeldLoop = true;
+            heldLoop = Optional.of(Thread.currentThread());
         }
         gate.ifPresent(Gate::passUninterruptibly);
     }
