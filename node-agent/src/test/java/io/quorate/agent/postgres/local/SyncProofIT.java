@@ -61,6 +61,7 @@ class SyncProofIT {
 
     @Test
     void enabling_synchronous_replication_runs_a_checkpoint_but_later_changes_do_not() {
+        servers.awaitCheckpointsAfterPromotions();
         String before = checkpoint();
         apply(onlyB());
         String after = checkpoint();

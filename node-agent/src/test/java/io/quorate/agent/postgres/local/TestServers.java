@@ -184,6 +184,17 @@ public final class TestServers implements AutoCloseable {
         return promoted;
     }
 
+    /**
+     * Waits for the checkpoint that the agent starts with a delay after each promotion. A test needs this if it depends
+     * on the position of the last checkpoint.
+     */
+    public void awaitCheckpointsAfterPromotions() {
+        await(
+                () -> Thread.getAllStackTraces().keySet().stream()
+                        .noneMatch(thread -> thread.getName().equals("checkpoint-after-promotion")),
+                () -> "the checkpoints after the promotions have ended");
+    }
+
     /** Clones the primary to the node and waits until the node streams. */
     public void makeStandby(TestServer node, TestServer primary) {
         node.done(node.server().cloneFrom(primary.asUpstream(), OPERATION_LIMIT));

@@ -70,11 +70,7 @@ class SlowProcessIT {
         servers = TestServers.create(1);
         a = servers.node(0);
         servers.makePrimary(a);
-        // This checkpoint starts after a delay, and a test would take it for its own.
-        servers.await(
-                () -> Thread.getAllStackTraces().keySet().stream()
-                        .noneMatch(thread -> thread.getName().equals("checkpoint-after-promotion")),
-                a::log);
+        servers.awaitCheckpointsAfterPromotions();
         a.done(a.server().checkpoint(TestServers.OPERATION_LIMIT));
         var unused = sampler.scheduleWithFixedDelay(
                 () -> notes.addAll(

@@ -107,7 +107,7 @@ class IncompleteRecordIT {
         former.done(former.server().startFenced(LIMIT));
         former.done(steps.requireSafeTimelineSwitch(() -> true, LIMIT));
         servers.promote(former, 3);
-        former.execute("CHECKPOINT");
+        servers.awaitCheckpointsAfterPromotions();
         String segment = former.query(CURRENT_SEGMENT).get(0);
         writeRecord(former, INTO_THE_NEXT_SEGMENT);
         former.execute("INSERT INTO kept VALUES (2)");

@@ -52,6 +52,7 @@ class RewindWalIT {
         servers.makePrimary(a);
         a.execute("CREATE TABLE accounts AS SELECT generate_series(1, 20000) AS id, 0 AS version");
         servers.makeStandby(b, a);
+        servers.awaitCheckpointsAfterPromotions();
     }
 
     @AfterEach
