@@ -22,6 +22,15 @@ public final class Schema {
     static final int ACCOUNTS = 8;
     static final long BALANCE = 1000;
 
+    private static final int RESPONSE_TIMEOUT_MILLIS = 120_000;
+
+    /**
+     * Ends the sessions that the previous run has abandoned. They can still hold locks, because PostgreSQL detects a
+     * deadlock much later if the wall clock has jumped back.
+     */
+    private static final String END_OTHER_SESSIONS = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
+            + " WHERE usename = current_user AND pid <> pg_backend_pid()";
+
     private static final List<String> STATEMENTS = List.of(
             "DROP TABLE IF EXISTS set_element, list, account, counter, probe, local_commit, bulk",
             "CREATE TABLE set_element (id bigint PRIMARY KEY, epoch bigint NOT NULL, node text NOT NULL)",
@@ -40,6 +49,8 @@ public final class Schema {
     public static void create(Route route, String password) {
         try (Connection connection = DriverManager.getConnection(route.url(), Route.ROLE, password);
                 Statement statement = connection.createStatement()) {
+            connection.setNetworkTimeout(Runnable::run, RESPONSE_TIMEOUT_MILLIS);
+            statement.execute(END_OTHER_SESSIONS);
             statement.execute(String.join("; ", STATEMENTS));
         } catch (SQLException e) {
             throw new InfrastructureException("could not create the tables", e);
