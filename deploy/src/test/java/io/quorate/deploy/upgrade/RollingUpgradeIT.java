@@ -65,7 +65,6 @@ class RollingUpgradeIT {
         }
     }
 
-    @Tag("extended")
     @Test
     void agents_without_the_pool_role_reject_its_certificates() throws IOException {
         try (LocalCluster cluster =
@@ -130,7 +129,6 @@ class RollingUpgradeIT {
         }
     }
 
-    @Tag("extended")
     @Test
     void backups_continue_while_old_and_new_agents_run_side_by_side() throws IOException, SQLException {
         Path released = ReleasedPrograms.build(RELEASE_WITH_BACKUPS, folder);
@@ -205,7 +203,6 @@ class RollingUpgradeIT {
         }
     }
 
-    @Tag("extended")
     @Test
     void the_subscriber_of_a_permanent_slot_misses_nothing() throws IOException, SQLException {
         try (LocalCluster cluster =
@@ -253,7 +250,6 @@ class RollingUpgradeIT {
     }
 
     /** The released client recognizes a forced failover only by the start of its stored reason. */
-    @Tag("extended")
     @Test
     void the_released_clusterctl_reports_a_forced_failover_of_new_agents() throws IOException {
         Path clusterctl =
