@@ -12,6 +12,7 @@ import io.quorate.agent.api.JoinProvisioner;
 import io.quorate.agent.api.QueryForwarder;
 import io.quorate.agent.api.RecoveryCalls;
 import io.quorate.agent.api.RetainedService;
+import io.quorate.agent.api.RewindSourceService;
 import io.quorate.agent.api.SupportService;
 import io.quorate.agent.backup.BackupSchedule;
 import io.quorate.agent.bootstrap.BootstrapResult;
@@ -258,6 +259,7 @@ public final class Agent implements AutoCloseable {
                 System::nanoTime));
         PeerService peers = new PeerService(log, board, channels, answers(bootstrap, log, board), group);
         var images = opened(StandbyImageService.start(scheduler, log, board, channels, local.standbyUpgrade()));
+        var rewinds = opened(new RewindSourceService(scheduler, local.adapter(), channels));
         var schedule = ScheduleService.start(
                 scheduler, self, log, views, router, journal, checks, channels, cluster::restartScheduled);
         BindableService access = startAccessService(log, router, journal, channels);
@@ -269,7 +271,9 @@ public final class Agent implements AutoCloseable {
         var roles = opened(new StandbyClusterService(self, local.context(), log, views::now, router, journal));
         var support = new SupportService(source, views, new OperatorCommands(log, journal));
         var pools = clients.service();
-        openApi(channels, peers, restarts, images, cluster, schedule, access, retained, down, roles, support, pools);
+        openApi(
+                channels, peers, restarts, images, rewinds, cluster, schedule, access, retained, down, roles, support,
+                pools);
         Supplier<NodeSnapshots> snapshots =
                 () -> new NodeSnapshots(identity(), exchange, clock, log, views, clients::isLoadBalanced);
         openClientListeners(clients, snapshots, views);

@@ -8,14 +8,19 @@ import io.quorate.deploy.harness.ClusterStatus;
 import io.quorate.deploy.harness.LocalCluster;
 import io.quorate.deploy.harness.ProgramRun;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -23,12 +28,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests that rewinds report the relation data that the new primary has lost, and no other. */
+/** Tests that a rejoined node has the primary's data, and reports the data that the primary has lost, and no other. */
 @Tag("slow")
 @Tag("rejoin")
 class RejoinRelationsIT {
@@ -106,6 +112,88 @@ class RejoinRelationsIT {
         awaitRows(old, "t", "3000");
         cluster.succeed("clusterctl", "retained", "delete", old, item.group(), "--yes");
         cluster.await("no alarm remains", STEP, RejoinRelationsIT::hasNoAlarm);
+    }
+
+    @Test
+    void a_removed_table_leaves_no_copy_and_the_end_of_a_shortened_one_is_reported() throws Exception {
+        String old = cluster.awaitHealthy(STEP).primary().orElseThrow();
+        String next = cluster.dataNamesExcept(old).get(0);
+        Map<String, String> files = new HashMap<>();
+        for (String table : List.of("dropped", "vacuumed", "shortened")) {
+            cluster.queryPrimary("CREATE TABLE " + table + " AS SELECT generate_series(1, 3000) id");
+            cluster.queryPrimary("VACUUM FREEZE " + table);
+            files.put(
+                    table,
+                    cluster.queryPrimary("SELECT pg_relation_filepath('" + table + "')")
+                            .strip());
+        }
+        List.of("CHECKPOINT", "CREATE TABLE later AS SELECT 1").forEach(cluster::queryPrimary);
+        awaitRows(next, "later", "1");
+        cluster.succeed("psql", next, "-c", "CHECKPOINT");
+        Path shortened = cluster.data(next).resolve(files.get("shortened"));
+        Files.write(shortened, Arrays.copyOf(Files.readAllBytes(shortened), 8192));
+        cluster.crashWithUnsentWal(old);
+        List.of("DROP TABLE dropped", "DELETE FROM vacuumed WHERE id > 10", "VACUUM vacuumed")
+                .forEach(cluster::queryPrimary);
+
+        cluster.start(old);
+
+        cluster.await("the alarm", STEP, each -> each.hasProblem("relation_data_missing", files.get("shortened")));
+        Path retained = cluster.node(old).resolve("state/postgres/divergent");
+        cluster.awaitThat("only the lost data is retained", STEP, () -> {
+            try (Stream<Path> tree = Files.walk(retained)) {
+                List<String> paths = tree.map(Path::toString)
+                        .filter(path -> files.values().stream().anyMatch(path::contains))
+                        .toList();
+                return paths.size() == 1
+                        && paths.get(0).matches(".*-missing-.*" + files.get("shortened") + ".from-8192");
+            } catch (IOException | UncheckedIOException justMoved) {
+                return false;
+            }
+        });
+    }
+
+    @Test
+    void a_node_that_would_copy_a_changed_template_is_cloned_after_a_failover_and_after_a_crash() throws Exception {
+        String old = cluster.awaitHealthy(STEP).primary().orElseThrow();
+        String next = cluster.dataNamesExcept(old).get(0);
+        cluster.queryPrimary("CREATE DATABASE shop");
+        cluster.crashWithUnsentWal(old);
+        copyAndChangeTemplate(next, "first");
+        assertClonedAtStart(old, "first", "cannot rewind: replay damages the database");
+
+        copyAndChangeTemplate(next, "second");
+        cluster.queryPrimary("CREATE TABLE later AS SELECT 1");
+        awaitRows(old, "later", "1");
+        cluster.crash(old, "host");
+        assertClonedAtStart(old, "second", "after a crash, replay damages the database");
+
+        cluster.succeed("clusterctl", "switchover", "--to", old, "--yes");
+        cluster.await("no alarm remains", STEP, RejoinRelationsIT::hasNoAlarm);
+    }
+
+    private void copyAndChangeTemplate(String primary, String copy) {
+        boolean hasStrategy =
+                Integer.parseInt(cluster.queryPrimary("SHOW server_version_num").strip()) >= 150_000;
+        queryIn("shop", primary, "CREATE TABLE " + copy + " AS SELECT generate_series(1, 8000) id");
+        cluster.queryPrimary("CREATE DATABASE " + copy + " TEMPLATE shop" + (hasStrategy ? " STRATEGY FILE_COPY" : ""));
+        queryIn("shop", primary, "DROP TABLE " + copy);
+    }
+
+    private void assertClonedAtStart(String node, String copy, String cause) {
+        AgentLog log = AgentLog.of(cluster.node(node));
+        cluster.start(node);
+        cluster.awaitThat(node + " is cloned", STEP, () -> log.contains("CLONE"));
+        cluster.await(node + " streams", STEP, status -> status.isStreaming(node));
+        cluster.awaitHealthy(STEP);
+        assertThat(log.contains(cause)).as("%s", log.since()).isTrue();
+        assertThat(queryIn(copy, node, "SELECT count(*) FROM " + copy)).isEqualTo("8000");
+    }
+
+    private String queryIn(String database, String node, String sql) {
+        return cluster.succeed("psql", node, "-d", database, "-AtXqc", sql)
+                .stdout()
+                .strip();
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.quorate.deploy.harness.SharedCluster;
 import io.quorate.proto.v1.ClusterServiceGrpc;
 import io.quorate.proto.v1.PeerServiceGrpc;
 import io.quorate.proto.v1.PoolServiceGrpc;
+import io.quorate.proto.v1.RewindSourceServiceGrpc;
 import io.quorate.proto.v1.StandbyImageServiceGrpc;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -143,6 +144,7 @@ class StrangerIT {
                         ClusterServiceGrpc.getServiceDescriptor(),
                         PeerServiceGrpc.getServiceDescriptor(),
                         StandbyImageServiceGrpc.getServiceDescriptor(),
+                        RewindSourceServiceGrpc.getServiceDescriptor(),
                         PoolServiceGrpc.getServiceDescriptor())
                 .flatMap(service -> service.getMethods().stream())
                 .map(MethodDescriptor::getFullMethodName)

@@ -86,7 +86,12 @@ public record LocalServer(
 
     /** Returns the files and settings of the server, or empty on a witness. */
     public Optional<ServerContext> context() {
-        return server instanceof LocalPostgresServer local ? Optional.of(local.context()) : Optional.empty();
+        return adapter().map(LocalPostgresServer::context);
+    }
+
+    /** Returns the adapter for PostgreSQL, or empty on a witness. */
+    public Optional<LocalPostgresServer> adapter() {
+        return server instanceof LocalPostgresServer local ? Optional.of(local) : Optional.empty();
     }
 
     /** Returns the server's WAL archive, or empty on a witness. */

@@ -34,6 +34,11 @@ public record RelationPath(String text, long tablespace, long database, long fil
         return directory() + "/" + file;
     }
 
+    /** Returns the path of the file that exists only if the relation is unlogged. */
+    public String initFork() {
+        return firstSegment() + "_init";
+    }
+
     @Override
     public String toString() {
         return text;

@@ -14,6 +14,7 @@ import io.quorate.proto.v1.DeclareDownServiceGrpc;
 import io.quorate.proto.v1.PeerServiceGrpc;
 import io.quorate.proto.v1.PoolServiceGrpc;
 import io.quorate.proto.v1.RetainedServiceGrpc;
+import io.quorate.proto.v1.RewindSourceServiceGrpc;
 import io.quorate.proto.v1.ScheduleServiceGrpc;
 import io.quorate.proto.v1.StandbyClusterServiceGrpc;
 import io.quorate.proto.v1.StandbyImageServiceGrpc;
@@ -32,6 +33,7 @@ final class Permissions {
         allow(EnumSet.of(NODE), PeerServiceGrpc.SERVICE_NAME, List.of("Probe", "Propose", "Report", "StreamReports"));
         allow(EnumSet.of(NODE), AgentRestartServiceGrpc.SERVICE_NAME, List.of("AnnounceRestart"));
         allow(EnumSet.of(NODE), StandbyImageServiceGrpc.SERVICE_NAME, List.of("ReadImage"));
+        allow(EnumSet.of(NODE), RewindSourceServiceGrpc.SERVICE_NAME, List.of("ExplainGaps"));
         allow(EnumSet.of(NODE), DeclareDownServiceGrpc.SERVICE_NAME, List.of("ProbeMember"));
         allow(EnumSet.of(OPERATOR), DeclareDownServiceGrpc.SERVICE_NAME, List.of("DeclareDown"));
         allow(EnumSet.of(OPERATOR), StandbyClusterServiceGrpc.SERVICE_NAME, List.of("Promote", "Demote", "Forget"));

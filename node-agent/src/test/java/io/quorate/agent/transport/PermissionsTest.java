@@ -12,6 +12,7 @@ import io.quorate.proto.v1.DeclareDownServiceGrpc;
 import io.quorate.proto.v1.PeerServiceGrpc;
 import io.quorate.proto.v1.PoolServiceGrpc;
 import io.quorate.proto.v1.RetainedServiceGrpc;
+import io.quorate.proto.v1.RewindSourceServiceGrpc;
 import io.quorate.proto.v1.ScheduleServiceGrpc;
 import io.quorate.proto.v1.StandbyClusterServiceGrpc;
 import io.quorate.proto.v1.StandbyImageServiceGrpc;
@@ -34,6 +35,7 @@ class PermissionsTest {
             SupportServiceGrpc.getServiceDescriptor(),
             StandbyClusterServiceGrpc.getServiceDescriptor(),
             StandbyImageServiceGrpc.getServiceDescriptor(),
+            RewindSourceServiceGrpc.getServiceDescriptor(),
             PoolServiceGrpc.getServiceDescriptor());
 
     @Test

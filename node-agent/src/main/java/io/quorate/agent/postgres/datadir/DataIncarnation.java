@@ -136,8 +136,8 @@ public final class DataIncarnation {
     }
 
     /** Durably starts a new incarnation that is marked as damaged. Both are one write, so a crash cannot separate them. */
-    public synchronized void renewAsDamaged() throws IOException, InterruptedException {
-        String unused = begin(DirectoryIdentity.of(files), true, "it has lost flushed WAL");
+    public synchronized void renewAsDamaged(String why) throws IOException, InterruptedException {
+        String unused = begin(DirectoryIdentity.of(files), true, why);
     }
 
     /** Durably removes the mark of {@link #renewAsDamaged}, and keeps the ID. */
@@ -258,7 +258,7 @@ public final class DataIncarnation {
      * The stored record of an incarnation.
      *
      * @param createdAt the creation time of the PG_VERSION file; {@link #UNKNOWN} if it cannot be determined
-     * @param isDamaged whether this incarnation began because the directory had lost flushed WAL
+     * @param isDamaged whether this incarnation began because the directory had lost flushed WAL or its effects
      */
     private record IncarnationRecord(String id, String createdAt, boolean isDamaged, DirectoryIdentity identity) {
         String text() {

@@ -82,6 +82,11 @@ public record ControlData(
         return Lsn.parse(field(fields, "Latest checkpoint's REDO location"));
     }
 
+    /** Returns the name of the directory that this version uses inside the location of a tablespace. */
+    public String tablespaceDirectory(int majorVersion) {
+        return "PG_" + majorVersion + "_" + fields.get("Catalog version number");
+    }
+
     public int pageBytes() {
         return Integer.parseInt(field(fields, "Database block size"));
     }

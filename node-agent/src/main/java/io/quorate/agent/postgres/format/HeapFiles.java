@@ -62,9 +62,18 @@ public final class HeapFiles {
     /** Returns whether the page with this header has items, and was last changed by WAL up to the given position. */
     public static boolean isUnchangedSince(byte[] header, Lsn position) {
         ByteBuffer page = ByteBuffer.wrap(header).order(ByteOrder.nativeOrder());
-        long lsn = ((long) page.getInt(0) << Integer.SIZE) | Integer.toUnsignedLong(page.getInt(4));
+        long lsn = lsn(page);
         // An index build gives its pages the LSN 0 or 1 until it has logged them.
         return lsn > 1 && lsn <= position.value() && Short.toUnsignedInt(page.getShort(PAGE_LOWER)) > PAGE_HEADER_BYTES;
+    }
+
+    /** Returns whether WAL after the given position has changed the page with this header. */
+    public static boolean isChangedSince(byte[] header, Lsn position) {
+        return lsn(ByteBuffer.wrap(header).order(ByteOrder.nativeOrder())) > position.value();
+    }
+
+    private static long lsn(ByteBuffer page) {
+        return ((long) page.getInt(0) << Integer.SIZE) | Integer.toUnsignedLong(page.getInt(4));
     }
 
     /** Reads the header of the page at this offset. It consists of zeros beyond the end of the file. */

@@ -60,7 +60,7 @@ public final class StoredCatalog implements Catalog {
     public StoredCatalog(Path data, int majorVersion, ControlData control) {
         this.data = data;
         this.heap = new HeapFiles(data, control.pageBytes());
-        this.versionDirectory = "PG_" + majorVersion + "_" + control.fields().get("Catalog version number");
+        this.versionDirectory = control.tablespaceDirectory(majorVersion);
         this.persistenceOffset = RELPERSISTENCE + (majorVersion >= FIRST_WITH_RELALLFROZEN ? Integer.BYTES : 0);
         this.areRowsOnDisk = control.isCleanlyShutDown();
     }

@@ -17,6 +17,7 @@ public record WalPage(ByteBuffer bytes) {
     public static final int SHORT_HEADER = 24;
     public static final int LONG_HEADER = 40;
 
+    static final int MAGIC_OF_14 = 0xD10D;
     static final int MAGIC_OF_17 = 0xD116;
     static final int MAGIC_OF_18 = 0xD118;
 

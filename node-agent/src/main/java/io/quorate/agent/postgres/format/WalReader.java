@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 
 /**
@@ -30,6 +31,8 @@ public final class WalReader<E extends Exception> {
     private final long segmentBytes;
     private final ByteBuffer page = ByteBuffer.allocate(PAGE).order(ByteOrder.nativeOrder());
     private final WalPage pageHeader = new WalPage(page);
+    private final ByteBuffer bodyStart =
+            ByteBuffer.allocate(WalRecord.BLOCK_REFERENCE_BYTES).order(ByteOrder.nativeOrder());
     private long loaded = -1;
     private long position;
     private boolean isAtRecord;
@@ -39,6 +42,28 @@ public final class WalReader<E extends Exception> {
         this.pages = pages;
         this.segmentBytes = segmentBytes;
         this.position = from.value() - from.value() % segmentBytes;
+    }
+
+    /**
+     * Passes records to the visitor until it returns false or the valid WAL ends.
+     *
+     * @param from the start of the first record, or the end of the one before it
+     * @return the position at which the next record starts
+     */
+    public static <E extends Exception> Lsn scan(
+            Pages<E> pages, long segmentBytes, Lsn from, Predicate<WalRecord> visitor)
+            throws IOException, E, InterruptedException {
+        WalReader<E> reader = new WalReader<>(pages, segmentBytes, from);
+        reader.position = from.value();
+        reader.isAtRecord = true;
+        Lsn end = from;
+        for (Optional<WalRecord> record = reader.next(); record.isPresent(); record = reader.next()) {
+            end = record.get().end();
+            if (!visitor.test(record.get())) {
+                break;
+            }
+        }
+        return end.equals(from) ? from : new Lsn(WalPage.skipHeader(end.value(), PAGE, segmentBytes));
     }
 
     /** Returns how far the WAL was read. */
@@ -91,8 +116,10 @@ public final class WalReader<E extends Exception> {
         WalRecord.Kind kind = fields.kind();
         CRC32C checksum = new CRC32C();
         ByteArrayOutputStream body = new ByteArrayOutputStream(0);
+        bodyStart.clear();
         boolean isComplete = consume(length - RECORD_HEADER, (bytes, offset, count) -> {
             checksum.update(bytes, offset, count);
+            bodyStart.put(bytes, offset, Math.min(count, bodyStart.remaining()));
             if (kind != WalRecord.Kind.OTHER) {
                 body.write(bytes, offset, count);
             }
@@ -111,7 +138,8 @@ public final class WalReader<E extends Exception> {
                 fields.info(),
                 header.getInt(4),
                 WalRecord.mainData(body.toByteArray()),
-                pageHeader.magic()));
+                pageHeader.magic(),
+                fields.changedDirectory(bodyStart, pageHeader.magic())));
     }
 
     @FunctionalInterface

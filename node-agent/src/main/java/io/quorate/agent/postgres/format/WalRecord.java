@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
@@ -17,8 +18,27 @@ import java.util.stream.IntStream;
  * @param headerXid the transaction that wrote it
  * @param data the main data; empty for {@link Kind#OTHER}
  * @param pageMagic identifies the version of the WAL format
+ * @param changedDirectory the directory of the pages that it changes; empty if it changes none, or only as a
+ *     read-only query does, by setting hint bits or pruning dead rows
  */
-public record WalRecord(Lsn start, Lsn end, Kind kind, int info, int headerXid, ByteBuffer data, int pageMagic) {
+public record WalRecord(
+        Lsn start,
+        Lsn end,
+        Kind kind,
+        int info,
+        int headerXid,
+        ByteBuffer data,
+        int pageMagic,
+        Optional<DatabaseDirectory> changedDirectory) {
+    /** The greatest length of the first block reference, up to the end of the database's OID. */
+    static final int BLOCK_REFERENCE_BYTES = 19;
+
+    private static final int MAX_BLOCK_ID = 32;
+    private static final int BLOCK_HAS_IMAGE = 0x10;
+    private static final int IMAGE_HAS_HOLE = 1;
+    private static final int IMAGE_FOR_HINT = 0xA0;
+    private static final int HEAP2 = 9;
+    private static final int PRUNE = 0x10;
     private static final Instant POSTGRES_EPOCH = Instant.parse("2000-01-01T00:00:00Z");
 
     private static final int HAS_INFO = 0x80;
@@ -98,6 +118,29 @@ public record WalRecord(Lsn start, Lsn end, Kind kind, int info, int headerXid, 
 
         Kind kind() {
             return Kind.of(Byte.toUnsignedInt(bytes.get(17)), info());
+        }
+
+        /**
+         * Decodes the first block reference, which begins the body. All pages of one record belong to the same relation.
+         *
+         * @param body the first {@link #BLOCK_REFERENCE_BYTES} of the body
+         */
+        Optional<DatabaseDirectory> changedDirectory(ByteBuffer body, int pageMagic) {
+            boolean hasBlock = totalLength() > BYTES && Byte.toUnsignedInt(body.get(0)) <= MAX_BLOCK_ID;
+            boolean setsHintBits = bytes.get(17) == 0 && (info() & 0xF0) == IMAGE_FOR_HINT;
+            // From PostgreSQL 19 on, pruning can also change the visibility map.
+            boolean onlyPrunes = bytes.get(17) == HEAP2 && (info() & 0x70) == PRUNE && pageMagic <= WalPage.MAGIC_OF_18;
+            if (!hasBlock || setsHintBits || onlyPrunes) {
+                return Optional.empty();
+            }
+            int at = 4;
+            if ((body.get(1) & BLOCK_HAS_IMAGE) != 0) {
+                int image = body.get(8);
+                boolean isCompressed = (image & (pageMagic > WalPage.MAGIC_OF_14 ? 0x1C : 0x02)) != 0;
+                at += isCompressed && (image & IMAGE_HAS_HOLE) != 0 ? 7 : 5;
+            }
+            return Optional.of(new DatabaseDirectory(
+                    Integer.toUnsignedLong(body.getInt(at)), Integer.toUnsignedLong(body.getInt(at + 4))));
         }
 
         public boolean isCheckpoint() {
@@ -202,10 +245,43 @@ public record WalRecord(Lsn start, Lsn end, Kind kind, int info, int headerXid, 
     /**
      * The creation, truncation or removal of a relation's main fork.
      *
-     * @param file the file node; 0, with tablespace 0, for all relations of the database
+     * @param file the file node; 0 for all relations in the directory
      * @param firstBlock the first block that a truncation removes, and otherwise -1
      */
-    public record StorageChange(long tablespace, long database, long file, long firstBlock) {}
+    public record StorageChange(long tablespace, long database, long file, long firstBlock) {
+        public DatabaseDirectory directory() {
+            return new DatabaseDirectory(tablespace, database);
+        }
+    }
+
+    /** The copy of a database's directory, which replay repeats (dbcommands_xlog.h). */
+    public record DirectoryCopy(DatabaseDirectory from, DatabaseDirectory to) {
+        public boolean isMove() {
+            return from.database() == to.database();
+        }
+    }
+
+    public Optional<DirectoryCopy> directoryCopy() {
+        return kind == Kind.DATABASE && (info & 0xF0) == 0
+                ? Optional.of(new DirectoryCopy(directoryAt(8), directoryAt(0)))
+                : Optional.empty();
+    }
+
+    public List<DatabaseDirectory> removedDirectories() {
+        return removesDatabase()
+                ? IntStream.range(0, data.getInt(4))
+                        .mapToObj(index -> new DatabaseDirectory(unsigned(8 + 4 * index), unsigned(0)))
+                        .toList()
+                : List.of();
+    }
+
+    private boolean removesDatabase() {
+        return kind == Kind.DATABASE && (info & 0xF0) == (pageMagic > WalPage.MAGIC_OF_14 ? 0x20 : 0x10);
+    }
+
+    private DatabaseDirectory directoryAt(int at) {
+        return new DatabaseDirectory(unsigned(at + 4), unsigned(at));
+    }
 
     public List<StorageChange> storageChanges() {
         if (endsTransaction() && has(HAS_RELATIONS)) {
@@ -218,7 +294,12 @@ public record WalRecord(Lsn start, Lsn end, Kind kind, int info, int headerXid, 
         return switch (kind) {
             case FILE_CREATION -> data.getInt(12) == 0 ? List.of(change(0, -1)) : List.of();
             case TRUNCATION -> (data.getInt(16) & 1) != 0 ? List.of(change(4, unsigned(0))) : List.of();
-            case DATABASE -> List.of(new StorageChange(0, unsigned(0), 0, -1));
+            case DATABASE ->
+                (removesDatabase() ? removedDirectories() : List.of(directoryAt(0)))
+                        .stream()
+                                .map(directory ->
+                                        new StorageChange(directory.tablespace(), directory.database(), 0, -1))
+                                .toList();
             default -> List.of();
         };
     }

@@ -42,6 +42,7 @@ public final class KnownDamage {
     private static final int MAX_EXAMPLES = 10;
     private static final String CHECKSUM = "checksum_failure ";
     private static final String MISSING = "missing ";
+    private static final String REPLAY = "replay ";
 
     private final ServerContext context;
     private final Set<MissingData> learned = new HashSet<>();
@@ -59,6 +60,14 @@ public final class KnownDamage {
     public void learn(MissingData found) {
         if (learned.add(found)) {
             unsaved.add(line(found));
+        }
+    }
+
+    /** Stores the description of a database that recovery damages. */
+    public void recordReplayDamage(String detail) throws IOException {
+        Set<String> lines = stored();
+        if (lines.add(REPLAY + detail)) {
+            store(lines);
         }
     }
 
@@ -92,7 +101,7 @@ public final class KnownDamage {
         } else {
             unsaved.clear();
         }
-        List<String> details = new ArrayList<>();
+        List<String> details = new ArrayList<>(values(lines, REPLAY).toList());
         List<String> databases = values(lines, CHECKSUM).toList();
         if (!databases.isEmpty()) {
             details.add("PostgreSQL has counted checksum failures (database OID " + String.join(", ", databases) + ")");
@@ -131,21 +140,9 @@ public final class KnownDamage {
     }
 
     private boolean mayBeInUse(RelationPath path, ServerSession session) throws SQLException {
-        String isInUse = "SELECT pg_filenode_relation(" + path.tablespace() + ", " + path.file() + ") IS NOT NULL";
-        if (path.database() == 0) {
-            return session.isTrue(isInUse);
-        }
-        List<List<Optional<String>>> names =
-                session.rows("SELECT datname FROM pg_database WHERE oid = " + path.database());
-        if (names.isEmpty()) {
-            return false;
-        }
-        try (ServerSession database = context.sessions().open(new Row(names.get(0)).text(0), Deadline.in(LIMIT))) {
-            return database.isTrue(isInUse);
-        } catch (SQLException e) {
-            LOG.atDebug().setCause(e).log("could not determine whether the damaged file {} is still in use", path);
-            return true;
-        }
+        return RelationUse.of(context, session, List.of(path), Deadline.in(LIMIT))
+                        .get(path)
+                != RelationUse.UNUSED;
     }
 
     private static String line(MissingData missing) {

@@ -389,6 +389,8 @@ public final class ServerStart {
         ControlData control = readControl(deadline);
         context.history().removeOrphans(control.checkpoint().timeline());
         removeUnfinishedSegments();
+        new CrashRecoveryCheck(context, control).run();
+        deadline.noteProgress();
         new ManagedFiles(context).writeForStart();
         new RequiredMinimums(context).reset();
         new SettingsInstallation(context, () -> false).installRecorded(deadline);

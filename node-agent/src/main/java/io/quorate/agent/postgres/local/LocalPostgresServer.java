@@ -55,6 +55,7 @@ import io.quorate.agent.postgres.rejoin.Initialisation;
 import io.quorate.agent.postgres.rejoin.LocalRejoinSteps;
 import io.quorate.agent.postgres.rejoin.Rebuilds;
 import io.quorate.agent.postgres.rejoin.RewindRun;
+import io.quorate.agent.postgres.rejoin.UndecidedRelations;
 import io.quorate.agent.postgres.repair.ClusterRoles;
 import io.quorate.agent.postgres.session.RemoteProbe;
 import io.quorate.agent.postgres.session.ServerSession;
@@ -92,6 +93,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     private final Checkpoints checkpoints;
     private final StandbyUpgrade standbyUpgrade;
     private final Rebuilds rebuilds;
+    private final UndecidedRelations undecidedRelations;
     private final ArchiveCatchUp catchUp;
     private final AtomicBoolean isPreparingReplacement = new AtomicBoolean();
 
@@ -123,6 +125,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
         context.incarnation().flushedWal().load();
         this.own = own;
         this.rebuilds = new Rebuilds(context, own.claim(), clones);
+        this.undecidedRelations = new UndecidedRelations(context);
         this.observer = new ServerObserver(context, own);
         this.catchUp = new ArchiveCatchUp(context);
         this.waits = new CommitWaits(context);
@@ -132,6 +135,10 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
 
     public StandbyUpgrade standbyUpgrade() {
         return standbyUpgrade;
+    }
+
+    public UndecidedRelations undecidedRelations() {
+        return undecidedRelations;
     }
 
     /** Returns the parts that the features of this server, such as backups and settings, are built from. */
@@ -182,7 +189,8 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
 
     @Override
     public Optional<RejoinSteps> rejoinSteps() {
-        return Optional.of(new LocalRejoinSteps(context, this::beginChange, () -> isPortClosed));
+        return Optional.of(
+                new LocalRejoinSteps(context, this::beginChange, undecidedRelations.sourceAgent(), () -> isPortClosed));
     }
 
     @Override
@@ -432,7 +440,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
         return attemptVoid("rewind", deadline, limit -> {
             context.live().promise().requireAllowed(upstream);
             beginChange();
-            new RewindRun(context, upstream, deadline).run();
+            new RewindRun(context, upstream, undecidedRelations.sourceAgent(), deadline).run();
         });
     }
 

@@ -150,6 +150,7 @@ public final class CloneRun {
                     stallLimit);
         }
         new StandingFence(directory).restore();
+        FileCopyCheck.afterClone(directory, source.name());
         new WalSegments(directory.resolve(ServerFiles.WAL)).markArchived(context.writer());
         new ManagedFiles(context).cleanAutoConfig(directory);
         new ManagedFiles(context).removeOverridesOfSource(directory);

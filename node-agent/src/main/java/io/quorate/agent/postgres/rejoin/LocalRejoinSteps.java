@@ -40,6 +40,7 @@ public final class LocalRejoinSteps implements RejoinSteps {
 
     private final ServerContext context;
     private final Takeover takeover;
+    private final SourceAgent sourceAgent;
     private final BooleanSupplier isPortClosed;
 
     /**
@@ -51,7 +52,9 @@ public final class LocalRejoinSteps implements RejoinSteps {
         void run() throws IOException, OperationFailed, InterruptedException;
     }
 
-    public LocalRejoinSteps(ServerContext context, Takeover takeover, BooleanSupplier isPortClosed) {
+    public LocalRejoinSteps(
+            ServerContext context, Takeover takeover, SourceAgent sourceAgent, BooleanSupplier isPortClosed) {
+        this.sourceAgent = sourceAgent;
         this.isPortClosed = isPortClosed;
         this.context = context;
         this.takeover = takeover;
@@ -96,7 +99,7 @@ public final class LocalRejoinSteps implements RejoinSteps {
         return Attempts.runAndCatch("rewind", stallLimit, limit -> {
             context.live().promise().requireAllowed(upstream);
             takeover.run();
-            new RewindRun(context, upstream, stallLimit).resume();
+            new RewindRun(context, upstream, sourceAgent, stallLimit).resume();
             return ActionResult.done();
         });
     }

@@ -7,12 +7,15 @@ import io.quorate.agent.observation.ServerProcess;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.common.CloneOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,9 +23,13 @@ import org.slf4j.LoggerFactory;
 public final class Rebuilds {
     private static final Logger LOG = LoggerFactory.getLogger(Rebuilds.class);
 
+    /** The limit for rebuilds in a row that {@link FileCopyCheck} rejects, because the cause may recur in each copy. */
+    private static final int MAX_UNUSABLE_COPIES = 3;
+
     private final ServerContext context;
     private final CloneRun.OwnershipCheck ownership;
     private final CloneSettings settings;
+    private final List<String> unusableCopies = new CopyOnWriteArrayList<>();
     private boolean mayRemoveRecord = true;
     private Optional<Deadline> stable = Optional.empty();
 
@@ -35,10 +42,22 @@ public final class Rebuilds {
     /** Runs a rebuild as {@link io.quorate.agent.postgres.Rebuilder} describes it. */
     public void run(ClusterView cluster, Optional<CloneOptions> request, Duration stallLimit, Runnable onStart)
             throws IOException, SQLException, OperationFailed, InterruptedException {
+        if (request.isPresent()) {
+            unusableCopies.clear();
+        }
+        if (unusableCopies.size() >= MAX_UNUSABLE_COPIES) {
+            throw new OperationNotStarted("stopped after " + MAX_UNUSABLE_COPIES + " attempts: "
+                    + unusableCopies.get(MAX_UNUSABLE_COPIES - 1) + "; run 'clusterctl reinit "
+                    + context.settings().node() + "' while no database is moved or copied");
+        }
         allowRemoval(false);
         try {
             new RebuildRun(context, ownership, settings, cluster, request).run(onStart, stallLimit);
+            unusableCopies.clear();
         } catch (OperationFailed e) {
+            if (e instanceof FileCopyCheck.UnusableCopy) {
+                unusableCopies.add(String.valueOf(e.getMessage()));
+            }
             if (InPlaceRebuild.isInterrupted(context.files())
                     && request.map(CloneOptions::isInPlace).orElse(true)) {
                 // The hint comes first, because the status truncates long messages.

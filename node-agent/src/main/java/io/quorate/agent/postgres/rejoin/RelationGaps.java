@@ -2,25 +2,20 @@ package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.observation.MissingData;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
-import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.format.ControlData;
 import io.quorate.agent.postgres.format.StoredCatalog;
-import io.quorate.agent.postgres.format.WalReader;
 import io.quorate.agent.postgres.format.WalRecord;
 import io.quorate.agent.postgres.rejoin.RelationNames.RelationFile;
+import io.quorate.agent.postgres.wal.LocalWal;
 import io.quorate.agent.postgres.wal.TimelineHistory;
-import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.model.Lsn;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,7 +33,7 @@ final class RelationGaps {
     private final ControlData control;
     private final Map<RelationFile, List<MissingData>> gaps = new LinkedHashMap<>();
 
-    /** Uses the catalogs and the WAL of the given data directory, in which no server may be running. */
+    /** Uses the catalogs and the WAL of the given data directory. */
     RelationGaps(Path data, ControlData control, List<MissingData> suspected) {
         this.data = data;
         this.control = control;
@@ -55,7 +50,7 @@ final class RelationGaps {
     }
 
     /**
-     * Excludes the files that are not in the catalogs. Unreadable catalogs exclude nothing.
+     * Excludes the files that are not in the catalogs. Unreadable catalogs exclude nothing. No server may be running.
      *
      * @param known the relations that the running server had, because the catalogs on disk can lack the newest
      */
@@ -84,45 +79,26 @@ final class RelationGaps {
         });
     }
 
-    void excludeDatabase(long oid) {
-        gaps.keySet().removeIf(file -> file.database() == oid);
-    }
-
-    /** Works like {@link #excludeChanged} with all WAL of the data directory from the given position on. */
-    Lsn excludeChangedLocally(TimelineHistory history, Lsn from) throws IOException, InterruptedException {
-        long segmentBytes = control.walSegmentBytes();
-        WalReader.Pages<IOException> pages = (address, page) -> {
-            Lsn lastByte = new Lsn(address | (segmentBytes - 1));
-            String name = WalSegments.name(history.timelineFrom(lastByte), lastByte, segmentBytes);
-            try (FileChannel file =
-                    FileChannel.open(data.resolve(ServerFiles.WAL).resolve(name))) {
-                return file.read(page, address % segmentBytes) == page.capacity();
-            } catch (NoSuchFileException beyondEnd) {
-                return false;
-            }
-        };
-        return excludeChanged(pages, from, new Lsn(Long.MAX_VALUE));
+    /** Works like {@link #excludeChanged(TimelineHistory, Lsn, Lsn)} with all WAL from the given position on. */
+    Lsn excludeChanged(TimelineHistory history, Lsn from) throws IOException, InterruptedException {
+        return excludeChanged(history, from, new Lsn(Long.MAX_VALUE));
     }
 
     /** Excludes the gaps that the WAL explains, and returns how far it was read. Reading stops when no gap remains. */
-    <E extends Exception> Lsn excludeChanged(WalReader.Pages<E> pages, Lsn from, Lsn to)
-            throws IOException, E, InterruptedException {
-        WalReader<E> reader = new WalReader<>(pages, control.walSegmentBytes(), from);
-        while (!isEmpty() && to.isAfter(reader.position())) {
-            Optional<WalRecord> record = reader.next();
-            if (record.isEmpty()) {
-                break;
-            }
-            if (record.get().end().isAfter(from)) {
-                record.get().storageChanges().forEach(this::exclude);
-            }
+    Lsn excludeChanged(TimelineHistory history, Lsn from, Lsn to) throws IOException, InterruptedException {
+        if (isEmpty()) {
+            return from;
         }
-        return reader.position();
+        return new LocalWal(data, history, control.walSegmentBytes()).scan(from, record -> {
+            record.storageChanges().forEach(this::exclude);
+            return !isEmpty() && to.isAfter(record.end());
+        });
     }
 
     private void exclude(WalRecord.StorageChange change) {
         if (change.file() == 0) {
-            excludeDatabase(change.database());
+            gaps.keySet()
+                    .removeIf(file -> file.tablespace() == change.tablespace() && file.database() == change.database());
             return;
         }
         RelationFile file = new RelationFile(change.tablespace(), change.database(), change.file());

@@ -44,7 +44,7 @@ public final class RetainedInventory {
                     copies.stream()
                             .filter(copy -> copy.wal().startsWith(path))
                             .findFirst()
-                            .map(RetainedInventory::discarded),
+                            .map(RetainedInventory::discardedWal),
                     false));
         }
         for (Path path : directories.beingDeleted()) {
@@ -93,10 +93,13 @@ public final class RetainedInventory {
         return new RetainedEntry(name, path, reason, time(path), Optional.empty(), false, discarded, isIncomplete);
     }
 
-    private static String discarded(RetainedCopy copy) {
-        if (copy.hasOnlyRelations()) {
-            return "dropped or truncated relation data";
-        }
+    private static String discarded(RetainedCopy copy) throws IOException {
+        long bytes = RetainedRejoinData.bytesBelow(copy.path().resolve(RetainedRelations.RELATIONS));
+        String relations = WalDescriptions.size(bytes) + " of table and index files that the rewind removed";
+        return copy.hasOnlyRelations() ? relations : discardedWal(copy) + (bytes == 0 ? "" : "; also " + relations);
+    }
+
+    private static String discardedWal(RetainedCopy copy) {
         return copy.summary().map(WalDescriptions::of).orElse("WAL whose summary could not be read");
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.rejoin;
 
+import io.quorate.agent.observation.MissingData;
 import io.quorate.agent.observation.RelationPath;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.StateFile;
@@ -8,7 +9,6 @@ import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.rejoin.RelationNames.RelationFile;
 import io.quorate.agent.postgres.rewind.CloneRequired;
 import io.quorate.agent.postgres.rewind.WalFiles;
-import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.io.InputStream;
@@ -32,17 +32,16 @@ import org.slf4j.LoggerFactory;
  * replace a file, because an interrupted pg_rewind may have changed the original.
  *
  * <p>Data that the source has lost is an item of its own, which no version of the agent removes by itself. All other data
- * is stored with the saved WAL, and expires with it.
+ * is stored with the saved WAL, and expires with it. {@link UndecidedRelations} may later move or delete that data.
  */
 final class RetainedRelations {
     static final String LIST = "files.txt";
 
     private static final Logger LOG = LoggerFactory.getLogger(RetainedRelations.class);
-    private static final String RELATIONS = "relations";
+    static final String RELATIONS = "relations";
 
     private final ServerContext context;
     private final RetainedRejoinData retained;
-    private final RelationNames names;
     private final String missingSuffix;
     private final Path expiring;
 
@@ -70,10 +69,9 @@ final class RetainedRelations {
         }
     }
 
-    RetainedRelations(ServerContext context, long system, WalPosition fork, RelationNames names) throws IOException {
+    RetainedRelations(ServerContext context, long system, WalPosition fork) throws IOException {
         this.context = context;
         this.retained = RetainedRejoinData.of(context);
-        this.names = names;
         this.spareBytes = free() / 2;
         String rewind =
                 fork.timeline().number() + "-" + Long.toHexString(fork.lsn().value());
@@ -102,20 +100,12 @@ final class RetainedRelations {
      *
      * @throws CloneRequired if they do not fit, because a clone retains the whole data directory
      */
-    void keepMissing(NodeId source, List<Excess> files) throws IOException, OperationFailed {
-        if (files.isEmpty()) {
+    void keepMissing(List<Suspect> lost) throws IOException, OperationFailed {
+        if (lost.isEmpty()) {
             return;
         }
-        Path item = retained.missingOnSource().stream()
-                .filter(path -> path.toString().endsWith(missingSuffix))
-                .findFirst()
-                .orElseGet(() -> newItem(missingSuffix));
-        context.writer().makeDirectory(item);
-        Set<String> list = new LinkedHashSet<>(
-                StateFile.skipDamagedLines(item.resolve(LIST), StandardCharsets.UTF_8, Optional::of));
-        files.forEach(file -> list.add(describe(source, file)));
-        context.writer().write(item.resolve(LIST), String.join("\n", list) + "\n");
-        RetainedDataReport.of(context).refresh();
+        Path item = report(lost);
+        List<Excess> files = lost.stream().map(Suspect::file).toList();
         for (Excess file : files) {
             keepWhole(file.path().text(), item, file.isWholeFile());
         }
@@ -134,20 +124,51 @@ final class RetainedRelations {
             }
         }
         sync();
-        LOG.atError()
-                .addKeyValue("operation", "rewind")
-                .log("{} has lost data of {} relation files, which are retained in {}", source, files.size(), item);
     }
 
-    private String describe(NodeId source, Excess file) {
-        return file.path()
-                + names.of(RelationFile.of(file.path()))
-                        .map(name -> " (" + name.replaceAll("\\p{Cc}", " ") + ")")
-                        .orElse("")
-                + (file.isWholeFile()
-                        ? " is missing"
-                        : " has " + file.sourceBytes() + " of " + file.localBytes() + " bytes")
-                + " on " + source;
+    /** Moves data that was retained under the quota to the item with the data that the source has lost. */
+    void moveToMissing(List<Suspect> lost) throws IOException {
+        if (lost.isEmpty()) {
+            return;
+        }
+        Path item = report(lost);
+        for (Suspect suspect : lost) {
+            Path from = expiringPath(suspect.file());
+            Path to = item.resolve(expiring.relativize(from));
+            if (Files.exists(from) && Files.notExists(to)) {
+                context.writer().makeDirectory(to.resolveSibling(""));
+                context.writer().rename(from, to);
+            }
+        }
+    }
+
+    /** Lists the lost data in its item, which it returns, and lets the operator and both nodes know. */
+    private Path report(List<Suspect> lost) throws IOException {
+        Path item = retained.missingOnSource().stream()
+                .filter(path -> path.toString().endsWith(missingSuffix))
+                .findFirst()
+                .orElseGet(() -> newItem(missingSuffix));
+        context.writer().makeDirectory(item);
+        Set<String> list = new LinkedHashSet<>(
+                StateFile.skipDamagedLines(item.resolve(LIST), StandardCharsets.UTF_8, Optional::of));
+        for (Suspect suspect : lost) {
+            MissingData gap = suspect.gap();
+            list.add(suspect.describe());
+            context.problems().announce(gap);
+            context.problems()
+                    .announce(
+                            new MissingData(context.settings().node(), gap.path(), gap.offset(), gap.unchangedSince()));
+        }
+        context.writer().write(item.resolve(LIST), String.join("\n", list) + "\n");
+        RetainedDataReport.of(context).refresh();
+        LOG.atError()
+                .addKeyValue("operation", "rewind")
+                .log(
+                        "{} has lost data of {} relation files, which are retained in {}",
+                        lost.get(0).gap().node(),
+                        lost.size(),
+                        item);
+        return item;
     }
 
     private void keepWhole(String name, Path item, boolean mayLink) throws IOException, OperationFailed {
@@ -155,6 +176,16 @@ final class RetainedRelations {
             throw new CloneRequired("cannot rewind: the primary has lost data of " + name
                     + ", and there is not enough disk space to retain it in " + item
                     + ". This node will be cloned, which retains the whole data directory");
+        }
+    }
+
+    Path expiringItem() {
+        return expiring;
+    }
+
+    void deleteExpiring(List<Suspect> removed) throws IOException {
+        for (Suspect suspect : removed) {
+            Files.deleteIfExists(expiringPath(suspect.file()));
         }
     }
 
@@ -167,39 +198,26 @@ final class RetainedRelations {
     }
 
     /**
-     * Retains what fits in the unused quota and in half of the free space, so that a large dropped table neither displaces
+     * Retains what fits in the unused quota and in half of the free space, so that a large table neither displaces
      * saved WAL nor prevents the rewind.
      *
      * @param walBytes the space that pg_rewind still needs for the source's WAL
      */
     void keepExpiring(List<Excess> files, long walBytes) throws IOException {
-        if (files.isEmpty()) {
-            return;
-        }
         long used = 0;
         for (RetainedRejoinData.RetainedCopy copy : retained.copies()) {
             used += copy.bytes();
         }
         long budget =
                 Math.min(retained.quota() - used, (free() - walBytes) / 2 - RetainedRejoinData.bytesBelow(expiring));
-        long omitted = 0;
         for (Excess file :
                 files.stream().sorted(Comparator.comparingLong(Excess::bytes)).toList()) {
             long bytes = hasExpiring(file) ? 0 : file.bytes();
             if (bytes <= budget && keep(file.path().text(), expiringPath(file), file.from(), file.isWholeFile())) {
                 budget -= bytes;
-            } else {
-                omitted += bytes;
             }
         }
         sync();
-        if (omitted > 0) {
-            LOG.atWarn()
-                    .addKeyValue("operation", "rewind")
-                    .log(
-                            "not retaining {} bytes of dropped, truncated or discarded relation data, which exceed postgres.divergent_wal_quota or half of the free disk space",
-                            omitted);
-        }
     }
 
     /**

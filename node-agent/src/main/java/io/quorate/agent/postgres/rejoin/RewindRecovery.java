@@ -13,6 +13,7 @@ import io.quorate.agent.postgres.lifecycle.ServerStop;
 import io.quorate.agent.postgres.rewind.CloneRequired;
 import io.quorate.agent.postgres.rewind.RecoveryWatch;
 import io.quorate.agent.postgres.rewind.SavedFiles;
+import io.quorate.agent.postgres.rewind.StepTimes;
 import io.quorate.agent.postgres.rewind.WalFiles;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.StandbyPosition;
@@ -55,16 +56,19 @@ final class RewindRecovery {
     }
 
     /**
-     * Recovers a rewound data directory. It is consistent only when the WAL up to the end of the copy has been replayed. Until then the marker
-     * stays, and a failure leaves no server running.
+     * Recovers a rewound data directory. It is consistent only when the WAL up to the end of the copy has been replayed. Until then, and until it has been compared with the primary, the marker
+     * stays, and a failure leaves no server running. A node with that marker takes no part in an election.
      */
-    void complete() throws IOException, OperationFailed, InterruptedException {
+    void complete(StepTimes times) throws IOException, SQLException, OperationFailed, InterruptedException {
         boolean isComplete = false;
         try {
             new SavedFiles(context).discard();
             new SlotCopies(context).stage(upstream, Deadline.in(SLOT_COPY_TIMEOUT));
             start();
             context.rejoin().reached(Boundary.CONSISTENT);
+            times.begin("comparison");
+            note.show("comparing the data with " + upstream.node());
+            new RewindResultCheck(context, upstream, stallLimit).run();
             context.incarnation().renew();
             context.rejoin().reached(Boundary.INCARNATION_WRITTEN);
             context.rejoin().end();

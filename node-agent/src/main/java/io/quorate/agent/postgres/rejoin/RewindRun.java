@@ -29,6 +29,7 @@ import io.quorate.agent.postgres.rewind.TargetTimeline;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.UpstreamRefusal;
 import io.quorate.agent.postgres.wal.Divergence;
+import io.quorate.agent.postgres.wal.LocalWal;
 import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.common.LegacyText;
 import io.quorate.consensus.model.Lsn;
@@ -62,6 +63,7 @@ public final class RewindRun {
 
     private final ServerContext context;
     private final Upstream upstream;
+    private final SourceAgent sourceAgent;
     private final Duration stallLimit;
     private final SavedFiles saved;
     private final StepTimes times = new StepTimes(System::nanoTime, "checks");
@@ -71,8 +73,9 @@ public final class RewindRun {
      *
      * @param stallLimit how long any step may go without progress
      */
-    public RewindRun(ServerContext context, Upstream upstream, Duration stallLimit) {
+    public RewindRun(ServerContext context, Upstream upstream, SourceAgent sourceAgent, Duration stallLimit) {
         this.context = context;
+        this.sourceAgent = sourceAgent;
         this.upstream = upstream;
         this.stallLimit = stallLimit;
         this.saved = new SavedFiles(context);
@@ -243,6 +246,9 @@ public final class RewindRun {
         Optional<String> unused = context.incarnation().read();
         times.begin("shutdown");
         ServerSnapshot before = stopCleanly();
+        if (context.incarnation().damagedId().isPresent()) {
+            throw new CloneRequired("cannot rewind: the data directory is damaged. This node will be cloned");
+        }
         times.begin("saving divergent WAL");
         WalPosition end = before.endOr(new ServerStop(context).endOfWal(step()));
         Optional<Divergence> divergence;
@@ -288,7 +294,7 @@ public final class RewindRun {
                     "cannot resume the rewind: the data directory has been replaced. This node will be cloned");
         }
         if (state.stage() == Stage.RECOVERING) {
-            beginRecovery(note).complete();
+            beginRecovery(note).complete(times);
             return;
         }
         if (state.stage() == Stage.COPYING) {
@@ -375,13 +381,17 @@ public final class RewindRun {
                 Lsn fork = state.get().fork().lsn();
                 TimelineHistory localHistory = new DivergentWal(context).historyOf(end.timeline());
                 ControlData control = control();
+                if (!context.rejoin().isUnderWay()) {
+                    LocalWal own = new LocalWal(context.files().data(), localHistory, control.walSegmentBytes());
+                    FileCopyCheck.beforeRewind(own, fork, control);
+                }
                 Lsn from =
                         new CommonCheckpoint(context.files().wal(), source, localHistory, fork).earliestRedo(control);
                 source.fetchMissing(from, fork);
                 saved.save(source, localHistory, from, end.lsn());
                 times.begin("saving relation data");
                 note.show("saving the relation data that " + upstream.node() + " does not have");
-                new RewindComparison(context, upstream.node(), session, state.get(), stallLimit)
+                new RewindComparison(context, upstream.node(), session, sourceAgent, state.get(), stallLimit)
                         .run(saved, control, names);
                 // The copies may have used the space.
                 RewindSpaceCheck.require(context, session);
@@ -397,12 +407,17 @@ public final class RewindRun {
             ControlData control = control();
             try (ServerSession session = openSource()) {
                 SourceWal source = new SourceWal(context, session);
-                source.awaitFlushed(control.recoveryEnd().orElse(control.checkpoint()), step());
-                saved.supplyRecovery(source, state.get().fork().lsn());
+                WalPosition end = control.recoveryEnd().orElse(control.checkpoint());
+                Lsn fork = state.get().fork().lsn();
+                source.awaitFlushed(end, step());
+                saved.supplyRecovery(source, fork);
+                times.begin("checking for copied databases");
+                note.show("checking the WAL of " + upstream.node() + " for copied databases");
+                FileCopyCheck.afterRewind(context.files().data(), session, source, fork, end.lsn());
             }
             record(state.get().at(Stage.RECOVERING));
         }
-        beginRecovery(note).complete();
+        beginRecovery(note).complete(times);
     }
 
     private Optional<WalPosition> fork(WalPosition end, SourceWal source) throws IOException {

@@ -6,6 +6,7 @@ import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.os.Volume;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.format.BackupLabel;
 import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.common.LegacyText;
@@ -20,8 +21,6 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Saves, outside the data directory, what pg_rewind destroys and this node still needs.
@@ -38,8 +37,6 @@ import java.util.regex.Pattern;
 public final class SavedFiles {
     private static final String NAME = "rewind";
     private static final String CONTROL = "pg_control";
-    private static final String BACKUP_LABEL = "backup_label";
-    private static final Pattern REDO = Pattern.compile("START WAL LOCATION: ([0-9A-F]+/[0-9A-F]+)");
 
     /** The recorded end of a primary's WAL is the start of its shutdown checkpoint record, which may reach into the next segment. */
     private static final long LAST_RECORD_BYTES = 8192;
@@ -105,7 +102,7 @@ public final class SavedFiles {
                 SmallFiles.readAllBytes(directory.resolve(CONTROL)),
                 StandardOpenOption.WRITE);
         WalFiles.sync(context.files().control());
-        context.writer().delete(context.files().data().resolve(BACKUP_LABEL));
+        context.writer().delete(context.files().data().resolve(BackupLabel.NAME));
     }
 
     /**
@@ -116,12 +113,9 @@ public final class SavedFiles {
      */
     public void supplyRecovery(SourceWal source, Lsn fork)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        Matcher redo = REDO.matcher(SmallFiles.readString(context.files().data().resolve(BACKUP_LABEL)));
-        if (!redo.find()) {
-            throw new OperationFailed("pg_rewind wrote a backup_label without a start location");
-        }
+        Lsn start = BackupLabel.in(context.files().data()).start();
         Optional<Path> directory = existingDirectory();
-        for (long segment = source.segmentOf(Lsn.parse(redo.group(1))); segment <= source.segmentOf(fork); segment++) {
+        for (long segment = source.segmentOf(start); segment <= source.segmentOf(fork); segment++) {
             String name = source.nameOf(segment);
             if (source.isLocal(name)) {
                 continue;

@@ -77,11 +77,15 @@ class FileFormatsIT {
         slotStart = Lsn.parse(sql("SELECT restart_lsn FROM pg_replication_slots WHERE slot_name = 'logical'"));
         walStart = Lsn.parse(sql("SELECT pg_current_wal_insert_lsn()"));
         crashInsideRecord();
+        boolean hasStrategy = Integer.parseInt(sql("SHOW server_version_num")) >= 150_000;
         sql(
                 "BEGIN; SAVEPOINT s; DROP TABLE dropped; PREPARE TRANSACTION 'p'",
                 "COMMIT PREPARED 'p'",
                 "VACUUM shrunk",
                 "TRUNCATE shrunk",
+                "CREATE DATABASE copied TEMPLATE gone" + (hasStrategy ? " STRATEGY FILE_COPY" : ""),
+                "DROP DATABASE copied",
+                "SET wal_compression = on; UPDATE pg_am SET amname = amname",
                 "DROP DATABASE gone",
                 "BEGIN; CREATE ROLE aborted; ROLLBACK",
                 "SELECT pg_create_restore_point('point')",
@@ -216,6 +220,13 @@ class FileFormatsIT {
             case OTHER -> "(?!Transaction (COMMIT|ABORT)|\\S+ (CHECKPOINT_[SO]|SWITCH|RESTORE|END_OF)).*";
         };
         assertThat(description).matches(expected);
+        assertThat(record.changedDirectory().map(FileFormatsIT::path))
+                .as(description)
+                .isEqualTo(changedDirectory(description));
+        assertThat(record.directoryCopy().map(copy -> "copy dir " + path(copy.from()) + " to " + path(copy.to())))
+                .isEqualTo(found("(copy dir .*)", description));
+        assertThat(record.removedDirectories().stream().map(FileFormatsIT::path).findFirst())
+                .isEqualTo(found("Database DROP dir (.*)", description));
         if (record.endsTransaction()) {
             assertThat(record.storageChanges().isEmpty()).isNotEqualTo(description.contains("rels: "));
             record.storageChanges()
@@ -223,6 +234,26 @@ class FileFormatsIT {
             int next = record.transaction() + 1;
             assertThat(record.hasSubtransaction(next)).isEqualTo(description.contains("subxacts: " + next));
         }
+    }
+
+    private static Optional<String> changedDirectory(String description) {
+        boolean hasHarmlessPruning =
+                DataDirectoryProbe.majorVersion(node.settings().data()).orElseThrow() < 19;
+        boolean isReadOnly = description.startsWith("XLOG FPI_FOR_HINT")
+                || (hasHarmlessPruning && description.matches("Heap2 (CLEAN|PRUNE|PRUNE_ON_ACCESS) .*"));
+        return isReadOnly ? Optional.empty() : found("blkref #[0-9]+: rel ([0-9]+/[0-9]+)/", description);
+    }
+
+    private static Optional<String> found(String pattern, String description) {
+        return Pattern.compile(pattern)
+                .matcher(description)
+                .results()
+                .map(match -> match.group(1))
+                .findFirst();
+    }
+
+    private static String path(DatabaseDirectory directory) {
+        return directory.tablespace() + "/" + directory.database();
     }
 
     @Test

@@ -29,6 +29,7 @@ import io.quorate.agent.postgres.datadir.UnfinishedRejoin;
 import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.agent.postgres.monitor.DataDirectoryOwnership;
 import io.quorate.agent.postgres.rejoin.CloneSettings;
+import io.quorate.agent.postgres.rejoin.SourceAgent;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.ServerSessions;
 import io.quorate.agent.postgres.session.UpstreamConfig;
@@ -66,14 +67,21 @@ public final class TestServer {
     private final ServerAccount account;
     private final ServerProcesses processes;
     private final ServerFiles files;
+    private final SourceAgent otherAgents;
     private LocalPostgresServer server;
 
-    TestServer(ServerConfig settings, ServerAccount account) {
+    TestServer(ServerConfig settings, ServerAccount account, SourceAgent otherAgents) {
+        this.otherAgents = otherAgents;
         this.settings = settings;
         this.account = account;
         this.processes = new DataDirectoryProcesses(settings.data());
         this.files = new ServerFiles(settings.data(), settings.state());
-        this.server = new LocalPostgresServer(settings, account, processes, ownData());
+        this.server = connected(new LocalPostgresServer(settings, account, processes, ownData()));
+    }
+
+    private LocalPostgresServer connected(LocalPostgresServer adapter) {
+        adapter.undecidedRelations().askThrough(otherAgents);
+        return adapter;
     }
 
     private DataDirectoryOwnership ownData() {
@@ -139,7 +147,7 @@ public final class TestServer {
     /** Replaces the adapter, as an agent restart would. The server keeps running. */
     public LocalPostgresServer restartAgent() {
         server.close();
-        server = new LocalPostgresServer(settings, account, processes, ownData());
+        server = connected(new LocalPostgresServer(settings, account, processes, ownData()));
         return server;
     }
 
@@ -151,8 +159,8 @@ public final class TestServer {
     /** Restarts the agent with a hook that can simulate an agent crash between two steps. */
     public LocalPostgresServer restartAgent(UnfinishedRejoin.Hook hook) {
         server.close();
-        server = new LocalPostgresServer(
-                settings, account, processes, ownData(), new CloneSettings(BackupChoice::newest, 0), hook);
+        server = connected(new LocalPostgresServer(
+                settings, account, processes, ownData(), new CloneSettings(BackupChoice::newest, 0), hook));
         return server;
     }
 
@@ -186,7 +194,8 @@ public final class TestServer {
                 settings.log(),
                 settings.localClients(),
                 settings.initdb());
-        server = new LocalPostgresServer(changed, account, processes, ownData(), CloneSettings.WITHOUT_BACKUPS, hook);
+        server = connected(
+                new LocalPostgresServer(changed, account, processes, ownData(), CloneSettings.WITHOUT_BACKUPS, hook));
         return server;
     }
 
@@ -202,7 +211,8 @@ public final class TestServer {
 
     private LocalPostgresServer restartAgent(ResponseTimeouts timeouts, ServerLogConfig log) {
         server.close();
-        server = new LocalPostgresServer(with(timeouts, log, settings.initdb()), account, processes, ownData());
+        server = connected(
+                new LocalPostgresServer(with(timeouts, log, settings.initdb()), account, processes, ownData()));
         return server;
     }
 

@@ -15,6 +15,9 @@ import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.agent.postgres.ServerAccount;
 import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.ServerLogConfig;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.rejoin.RemovalEvidence;
+import io.quorate.agent.postgres.rejoin.SourceAgent;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.SyncSet;
@@ -26,6 +29,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -105,9 +109,27 @@ public final class TestServers implements AutoCloseable {
         List<TestServer> servers = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             servers.add(new TestServer(
-                    settings(root, binaries, secrets, "node-" + (char) ('a' + i), isEncrypted), account));
+                    settings(root, binaries, secrets, "node-" + (char) ('a' + i), isEncrypted),
+                    account,
+                    agentsOf(servers)));
         }
         return new TestServers(root, servers);
+    }
+
+    /** Replaces the gRPC calls between the agents with direct calls. */
+    private static SourceAgent agentsOf(List<TestServer> servers) {
+        return (source, question) -> {
+            for (TestServer server : servers) {
+                if (server.settings().node().equals(source)) {
+                    try {
+                        return Optional.of(new RemovalEvidence(server.server().context()).answer(question));
+                    } catch (IOException | SQLException | OperationFailed e) {
+                        throw new AssertionError("the agent of " + source + " could not answer", e);
+                    }
+                }
+            }
+            return Optional.empty();
+        };
     }
 
     /**

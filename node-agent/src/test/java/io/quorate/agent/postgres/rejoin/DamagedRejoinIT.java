@@ -80,8 +80,10 @@ class DamagedRejoinIT {
         FileTree.remove(b.dataFile(database));
         shorten(b.dataFile(shortened));
         Map<String, byte[]> expected = new HashMap<>();
-        for (String name : List.of(
-                missing, shortened, spaced, segmented + ".1", database + "/1259", database + "/pg_filenode.map")) {
+        byte[] whole = Files.readAllBytes(a.dataFile(shortened));
+        expected.put(shortened + ".from-16384", Arrays.copyOfRange(whole, 16384, whole.length));
+        for (String name :
+                List.of(missing, spaced, segmented + ".1", database + "/1259", database + "/pg_filenode.map")) {
             expected.put(name, Files.readAllBytes(a.dataFile(name)));
         }
         failOver("CREATE TABLE unsent ()");
@@ -91,6 +93,7 @@ class DamagedRejoinIT {
         }
         a.done(a.server().rejoinSteps().orElseThrow().resumeRewind(b.asUpstream(), LIMIT));
 
+        assertThat(a.restartAgent().undecidedRelations().decide()).isTrue();
         ServerContext context = a.server().context();
         retained().removeBeyondQuota(retained().quota(), Optional.empty());
         assertThat(retained().missingOnSource()).hasSize(1);
@@ -105,11 +108,12 @@ class DamagedRejoinIT {
     }
 
     @Test
-    void differences_between_healthy_nodes_raise_no_alarm_and_expire() throws Exception {
+    void differences_between_healthy_nodes_raise_no_alarm_and_only_discarded_data_is_retained() throws Exception {
         String dropped = table("dropped");
         String vacuumed = table("vacuumed");
         table("truncated");
-        table("grown");
+        String grown = table("grown");
+        long bytesAtFork = Files.size(a.dataFile(grown));
         a.execute("CREATE DATABASE dropped");
         servers.makeStandby(b, a);
         addHarmlessFiles();
@@ -132,12 +136,50 @@ class DamagedRejoinIT {
         crashRewindAt(Boundary.MARKER_SET);
         a.done(a.server().rejoinSteps().orElseThrow().resumeRewind(b.asUpstream(), LIMIT));
 
-        assertThat(retained().missingOnSource()).isEmpty();
         Path relations = retained().copies().get(0).path().resolve("relations");
-        assertThat(relations.resolve(dropped)).isNotEmptyFile();
+        assertThat(relations.resolve(dropped)).doesNotExist();
         assertThat(relations.resolve(vacuumed + ".from-8192")).isNotEmptyFile();
+
+        assertThat(a.server().undecidedRelations().decide()).isTrue();
+
+        assertThat(retained().missingOnSource()).isEmpty();
+        assertThat(relations.resolve(vacuumed + ".from-8192")).doesNotExist();
+        assertThat(relations.resolve(grown + ".from-" + bytesAtFork)).isNotEmptyFile();
+        assertThat(new RetainedInventory(a.server().context())
+                        .entries()
+                        .get(0)
+                        .discarded()
+                        .orElseThrow())
+                .contains("bytes of WAL", "of table and index files");
         retained().removeBeyondQuota(retained().quota(), Optional.empty());
         assertThat(relations).doesNotExist();
+    }
+
+    @Test
+    void without_an_answer_missing_files_stay_under_the_quota_until_the_agent_of_the_source_answers() throws Exception {
+        String dropped = table("dropped");
+        String lost = table("lost");
+        servers.makeStandby(b, a);
+        checkpoint();
+        Files.delete(b.dataFile(lost));
+        failOver("CREATE TABLE unsent ()");
+        b.execute("DROP TABLE dropped");
+        a.server().undecidedRelations().askThrough(SourceAgent.NONE);
+
+        a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
+
+        Path relations = retained().copies().get(0).path().resolve("relations");
+        assertThat(a.server().undecidedRelations().decide()).isFalse();
+        assertThat(List.of(dropped, lost))
+                .allSatisfy(name -> assertThat(relations.resolve(name)).isNotEmptyFile());
+        assertThat(problems()).doesNotContain(ProblemCode.RELATION_DATA_MISSING);
+
+        assertThat(a.restartAgent().undecidedRelations().decide()).isTrue();
+
+        assertThat(relations.resolve(dropped)).doesNotExist();
+        assertThat(retained().missingOnSource().get(0).resolve("relations/" + lost))
+                .isNotEmptyFile();
+        assertThat(problems()).contains(ProblemCode.RELATION_DATA_MISSING);
     }
 
     @Test

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.StandInServer;
 import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.Rebuilder;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -28,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -70,6 +72,39 @@ class RebuildFaultsIT extends RebuildFixture {
 
         node.done(node.server().startFenced(LIMIT));
         assertThat(node.query("SELECT min(id) FROM t")).containsExactly("-5");
+    }
+
+    @Test
+    void a_copy_during_which_a_template_changes_is_rejected_and_repeated_only_twice() throws Exception {
+        primary.execute("CREATE DATABASE shop");
+        boolean hasStrategy =
+                Integer.parseInt(primary.query("SHOW server_version_num").get(0)) >= 150_000;
+        AtomicInteger copies = new AtomicInteger();
+        List<CompletableFuture<Void>> changes = new ArrayList<>();
+        Runnable changeTemplateDuringCopy = () -> changes.add(CompletableFuture.runAsync(() -> {
+            String copying = "SELECT pid FROM pg_stat_progress_basebackup WHERE phase = 'streaming database files'";
+            servers.await(() -> !primary.query(copying).isEmpty(), () -> "the copy begins");
+            long sender = Long.parseLong(primary.query(copying).get(0));
+            String name = "copy" + copies.incrementAndGet();
+            primary.execute("CREATE DATABASE " + name + " TEMPLATE shop" + (hasStrategy ? " STRATEGY FILE_COPY" : ""));
+            primary.executeIn("shop", "CREATE TABLE " + name + " ()");
+            assertThat(ProcessHandle.of(sender)).as("the copy is still running").isPresent();
+        }));
+        Rebuilder rebuilder = node.server().rebuilder().orElseThrow();
+        Optional<CloneOptions> request =
+                Optional.of(new CloneOptions(primary.settings().node().name(), "12MB", false));
+
+        for (int attempt = 1; attempt <= 3; attempt++) {
+            ActionResult<Void> result = rebuilder.rebuild(
+                    view(), attempt == 1 ? request : Optional.empty(), LIMIT, changeTemplateDuringCopy);
+            changes.forEach(CompletableFuture::join);
+            assertThat(node.failed(result)).contains("copies a template");
+        }
+
+        assertThat(node.failed(rebuild(view(), Optional.empty())))
+                .contains("stopped after 3 attempts", "clusterctl reinit");
+        node.done(reinit(fromPrimary()));
+        assertCatchesUp();
     }
 
     @Test

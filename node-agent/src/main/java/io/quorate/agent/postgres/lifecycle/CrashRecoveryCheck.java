@@ -1,0 +1,124 @@
+package io.quorate.agent.postgres.lifecycle;
+
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
+import io.quorate.agent.postgres.format.BackupLabel;
+import io.quorate.agent.postgres.format.ControlData;
+import io.quorate.agent.postgres.health.KnownDamage;
+import io.quorate.agent.postgres.rewind.CloneRequired;
+import io.quorate.agent.postgres.wal.FileCopies;
+import io.quorate.agent.postgres.wal.LocalWal;
+import io.quorate.agent.postgres.wal.TimelineHistory;
+import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.WalPosition;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Determines, before a start, whether crash recovery will damage a database; see {@link FileCopies}. A primary completes a
+ * checkpoint after each copy, and so never replays it again. A standby does so until its next restartpoint, and a
+ * promoted one until its first checkpoint.
+ */
+final class CrashRecoveryCheck {
+    private static final Logger LOG = LoggerFactory.getLogger(CrashRecoveryCheck.class);
+
+    /** Allows for file systems that store coarse modification times. */
+    private static final Duration TIME_RESOLUTION = Duration.ofSeconds(2);
+
+    private final ServerContext context;
+    private final ControlData control;
+    private final Path data;
+
+    CrashRecoveryCheck(ServerContext context, ControlData control) {
+        this.context = context;
+        this.control = control;
+        this.data = context.files().data();
+    }
+
+    /**
+     * Marks data that recovery will damage, so that the node is cloned and not elected. The server may still start, because
+     * the other nodes may need its WAL, and an operator its other databases.
+     *
+     * @throws CloneRequired if the data is that of an unfinished rewind
+     */
+    void run() throws IOException, CloneRequired, InterruptedException {
+        Optional<String> damage = findDamage();
+        if (damage.isEmpty()) {
+            return;
+        }
+        if (context.rejoin().isUnderWay()) {
+            throw new CloneRequired("cannot resume the rewind: " + damage.get() + ". This node will be cloned");
+        }
+        String detail = "after a crash, " + damage.get();
+        LOG.atError().addKeyValue("node", context.settings().node()).log("this node needs a new clone: {}", detail);
+        new KnownDamage(context).recordReplayDamage(detail);
+        Optional<String> incarnation = context.incarnation().read();
+        if (incarnation.isPresent() && !incarnation.equals(context.incarnation().damagedId())) {
+            context.incarnation().renewAsDamaged("crash recovery damages a database");
+        }
+    }
+
+    private Optional<String> findDamage() throws IOException, InterruptedException {
+        // The WAL of a clone or a rewind was examined when the data was copied.
+        if (control.isCleanlyShutDown() || Files.exists(data.resolve(BackupLabel.NAME))) {
+            return Optional.empty();
+        }
+        TimelineHistory history = context.history().newest().orElseGet(TimelineHistory::first);
+        boolean hasOwnCheckpoint =
+                control.isInProduction() && control.checkpoint().timeline().equals(history.timeline());
+        LocalWal wal = new LocalWal(data, history, control.walSegmentBytes());
+        Optional<Path> firstSegment = wal.segmentOf(control.redo());
+        if (hasOwnCheckpoint || firstSegment.isEmpty()) {
+            return Optional.empty();
+        }
+        // A copy in a later segment was replayed after the first segment had been written.
+        boolean mayHaveLaterCopy = hasDatabaseCreatedSince(
+                Files.getLastModifiedTime(firstSegment.get()).toInstant().minus(TIME_RESOLUTION));
+        Lsn endOfFirstSegment = new Lsn(control.redo().value() | (control.walSegmentBytes() - 1));
+        FileCopies copies = FileCopies.forCrashRecovery(control.recoveryEnd()
+                .filter(end -> control.isInRecovery())
+                .map(WalPosition::lsn)
+                .orElse(new Lsn(Long.MAX_VALUE)));
+        Lsn unused = wal.scan(control.redo(), record -> {
+            boolean isIncomplete = copies.read(record);
+            return isIncomplete && (mayHaveLaterCopy || copies.hasCopies() || endOfFirstSegment.isAfter(record.end()));
+        });
+        return copies.damage();
+    }
+
+    /** Uses the file PG_VERSION of each database, which is written only when its directory is created or copied. */
+    private boolean hasDatabaseCreatedSince(Instant time) throws IOException {
+        String tablespaceDirectory = control.tablespaceDirectory(
+                DataDirectoryProbe.majorVersion(data).orElse(0));
+        List<Path> parents = new ArrayList<>(List.of(data.resolve("base")));
+        entries(data.resolve("pg_tblspc")).forEach(link -> parents.add(link.resolve(tablespaceDirectory)));
+        for (Path parent : parents) {
+            for (Path database : entries(parent)) {
+                Path version = database.resolve("PG_VERSION");
+                if (Files.exists(version)
+                        && Files.getLastModifiedTime(version).toInstant().isAfter(time)) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    private static List<Path> entries(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            return List.of();
+        }
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.toList();
+        }
+    }
+}
