@@ -19,6 +19,8 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
@@ -45,6 +47,9 @@ public final class ServerSessions {
     /** The SQLSTATE classes "insufficient resources" and "operator intervention". */
     private static final String BUSY_OR_STOPPING = "(53|57)...";
 
+    /** The SQLSTATE connection_failure, with which the driver reports a failed TLS handshake. */
+    private static final String HANDSHAKE_FAILED = "08006";
+
     private static final String REPLICATION_TOPIC = "replication connection";
 
     private final NodeId node;
@@ -57,6 +62,9 @@ public final class ServerSessions {
     private final LoginBackoff backoff = new LoginBackoff(System::nanoTime);
     private final SpareSession spare = new SpareSession(true);
     private final SpareSession replicationSpare = new SpareSession(false);
+
+    /** The addresses of the servers that have refused ChaCha20. They are not asked again, because they log each refusal. */
+    private final Set<String> withoutChaCha20 = ConcurrentHashMap.newKeySet();
 
     /**
      * Creates a session factory for this node's server.
@@ -246,9 +254,26 @@ public final class ServerSessions {
         replicationSpare.clear();
     }
 
-    /** Opens a session to another node's server, with only the privileges that pg_rewind needs. */
+    /**
+     * Opens a session to another node's server, with only the privileges that pg_rewind needs.
+     *
+     * <p>Such a session fetches WAL and lists of files, so it uses ChaCha20 if the server has it. The agent runs without
+     * the JVM's optimizing compiler, which alone uses the processor's AES instructions, so AES is several times slower.
+     */
     public ServerSession openUpstream(Upstream upstream, String password, Deadline deadline) throws SQLException {
-        return connectUpstream(upstream, password, PrivateSocket.commonProperties(deadline));
+        if (!withoutChaCha20.contains(upstream.address())) {
+            try {
+                return connectUpstream(
+                        upstream, password, SourceTls.offeringOnlyChaCha20(PrivateSocket.commonProperties(deadline)));
+            } catch (SQLException e) {
+                if (!HANDSHAKE_FAILED.equals(e.getSQLState()) || ServerSession.isTimeout(e)) {
+                    throw e;
+                }
+            }
+        }
+        ServerSession session = connectUpstream(upstream, password, PrivateSocket.commonProperties(deadline));
+        withoutChaCha20.add(upstream.address());
+        return session;
     }
 
     /**

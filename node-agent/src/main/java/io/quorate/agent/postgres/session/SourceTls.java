@@ -5,6 +5,7 @@ import io.quorate.agent.pki.IdentityException;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.consensus.model.SourceLogin;
 import java.io.IOException;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -13,10 +14,12 @@ import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.sql.SQLException;
 import java.util.Properties;
+import java.util.stream.Stream;
 import javax.net.ssl.HostnameVerifier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSession;
+import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import org.postgresql.ssl.NonValidatingFactory;
@@ -26,6 +29,7 @@ import org.postgresql.ssl.WrappedFactory;
 /**
  * Makes the JDBC driver use the same certificate files for a source as libpq. The driver's own factory reads only some of
  * the key formats that libpq accepts. The driver loads this class by name for each connection, so renewed files take effect.
+ * It can also restrict the cipher suites, for which the driver has no option.
  */
 public final class SourceTls extends WrappedFactory {
     /** The SQLSTATE of a connection that was not tried, which is config_file_error. */
@@ -35,6 +39,9 @@ public final class SourceTls extends WrappedFactory {
     private static final String CERTIFICATE = "quorateCertificate";
     private static final String KEY = "quorateKey";
     private static final String HOST = "quorateHost";
+    private static final String ONLY_CHACHA20 = "quorateOnlyChaCha20";
+
+    private final boolean offersOnlyChaCha20;
 
     public SourceTls(Properties properties) throws IOException, GeneralSecurityException, IdentityException {
         String root = properties.getProperty(ROOT, "");
@@ -47,14 +54,31 @@ public final class SourceTls extends WrappedFactory {
                 root.isEmpty() ? new TrustManager[] {new NonValidatingFactory.NonValidatingTM()} : trust(Path.of(root)),
                 null);
         factory = context.getSocketFactory();
+        offersOnlyChaCha20 = Boolean.parseBoolean(properties.getProperty(ONLY_CHACHA20));
     }
 
-    /** Adds the upstream's certificate files, if it has any, to the properties of a connection. */
+    /** Makes a connection offer only ChaCha20. Offering it first would have no effect, because PostgreSQL follows its own order. */
+    static Properties offeringOnlyChaCha20(Properties properties) {
+        properties.setProperty(ONLY_CHACHA20, "true");
+        return properties;
+    }
+
+    @Override
+    public Socket createSocket(Socket plain, String host, int port, boolean autoClose) throws IOException {
+        SSLSocket socket = (SSLSocket) super.createSocket(plain, host, port, autoClose);
+        String[] chaCha20 = Stream.of(socket.getEnabledCipherSuites())
+                .filter(suite -> suite.contains("_CHACHA20_"))
+                .toArray(String[]::new);
+        // A JVM in FIPS mode has none.
+        if (offersOnlyChaCha20 && chaCha20.length > 0) {
+            socket.setEnabledCipherSuites(chaCha20);
+        }
+        return socket;
+    }
+
+    /** Makes a connection use this factory, with the upstream's certificate files if it has any. */
     static void configure(Upstream upstream, Properties properties) throws SQLException {
         SourceLogin login = upstream.login();
-        if (!login.verifies() && login.certificate().isEmpty()) {
-            return;
-        }
         properties.setProperty(ROOT, login.rootCertificate());
         properties.setProperty(CERTIFICATE, login.certificate());
         properties.setProperty(KEY, login.key());

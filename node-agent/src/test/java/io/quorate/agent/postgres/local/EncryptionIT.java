@@ -9,6 +9,7 @@ import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
 import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.reconcile.ServerRepair;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
@@ -110,6 +111,34 @@ class EncryptionIT {
 
         servers.await(() -> a.query(STREAMS).equals(List.of("true")), () -> "b streams by TLS: " + a.query(STREAMS));
         assertThat(b.query("SHOW primary_conninfo").get(0)).contains("sslmode=require channel_binding=require");
+    }
+
+    @Test
+    void sessions_with_the_upstream_use_chacha20_unless_the_server_lacks_it() throws Exception {
+        List<String> unused = a.upkeep().reconcile(true, LIMIT);
+        assertThat(cipherOfSession(a.asUpstream().withTls(true))).isEqualTo("TLS_CHACHA20_POLY1305_SHA256");
+
+        createCertificate("mine.pem", "rsa:2048");
+        String older = "ssl_cert_file = 'mine.pem'\nssl_key_file = 'mine.pem'\nssl_max_protocol_version = 'TLSv1.2'";
+        startWith(older);
+        assertThat(cipherOfSession(a.asUpstream().withTls(true))).isEqualTo("ECDHE-RSA-CHACHA20-POLY1305");
+
+        startWith(older, "ssl_ciphers = 'ECDHE-RSA-AES256-GCM-SHA384'");
+        assertThat(cipherOfSession(a.asUpstream().withTls(false)))
+                .as("with sslmode=prefer, the refusal must not lead to a session without TLS")
+                .isEqualTo("ECDHE-RSA-AES256-GCM-SHA384");
+        assertThat(cipherOfSession(a.asUpstream().withTls(true))).isEqualTo("ECDHE-RSA-AES256-GCM-SHA384");
+        assertThat(Files.readString(a.server().context().files().log())).containsOnlyOnce("no shared cipher");
+    }
+
+    private String cipherOfSession(Upstream upstream) throws SQLException {
+        try (ServerSession session = servers.node(1)
+                .server()
+                .context()
+                .sessions()
+                .openUpstream(upstream, TestServers.REPLICATION_PASSWORD, Deadline.in(LIMIT))) {
+            return session.text("SELECT cipher FROM pg_stat_ssl WHERE pid = pg_backend_pid()");
+        }
     }
 
     @Tag("slow")
