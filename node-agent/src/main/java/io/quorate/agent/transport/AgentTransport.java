@@ -7,12 +7,14 @@ import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
+import io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import io.quorate.agent.pki.NodeIdentity;
 import io.quorate.consensus.transport.PeerTls;
 import io.quorate.consensus.transport.UnauthenticatedConnections;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import javax.net.ssl.KeyManager;
@@ -25,6 +27,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AgentTransport {
     static final String PROTOCOL = "TLSv1.3";
+
+    /**
+     * The cipher suites of the API port, in its order of preference. The agent runs without the JVM's optimizing compiler,
+     * which alone uses the processor's AES instructions, so ChaCha20 transfers a standby image several times as fast.
+     */
+    private static final List<String> CIPHERS =
+            List.of("TLS_CHACHA20_POLY1305_SHA256", "TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384");
 
     private final Optional<Tls> tls;
 
@@ -62,6 +71,7 @@ public final class AgentTransport {
             SslContext server = GrpcSslContexts.configure(SslContextBuilder.forServer(identity.key()), SslProvider.JDK)
                     .trustManager(identity.anyCaller())
                     .clientAuth(ClientAuth.OPTIONAL)
+                    .ciphers(CIPHERS, SupportedCipherSuiteFilter.INSTANCE)
                     .protocols(PROTOCOL)
                     .build();
             SslContext client = clientContext(identity.key(), identity.nodesOnly());

@@ -9,6 +9,7 @@ import io.grpc.BindableService;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ConnectivityState;
+import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -64,6 +65,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSession;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -109,6 +111,20 @@ class CallerGateTest {
         assertThat(paused).containsExactly("alice");
         assertThatThrownBy(() -> probe(alice))
                 .hasMessage("PERMISSION_DENIED: alice is an operator: Probe requires the node role");
+    }
+
+    @Test
+    void agents_use_chacha20_with_each_other() throws Exception {
+        AgentTransport n2 = AgentTransport.tls(node(secrets, CLUSTER, "n2"), "n2", true, () -> false);
+        ClientCall<ProbeRequest, ProbeReply> call =
+                open(n2::dial).newCall(PeerServiceGrpc.getProbeMethod(), CallOptions.DEFAULT);
+
+        ProbeReply unused = ClientCalls.futureUnaryCall(call, ProbeRequest.getDefaultInstance())
+                .get(10, TimeUnit.SECONDS);
+
+        assertThat(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION))
+                .extracting(SSLSession::getCipherSuite)
+                .isEqualTo("TLS_CHACHA20_POLY1305_SHA256");
     }
 
     @Test
