@@ -75,6 +75,7 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
             case "switchover" -> repeated("switchover", Event.SWITCHOVER);
             case "postmaster" -> repeated("postmaster killed", Event.POSTGRESQL_KILLED);
             case "host" -> hostLost();
+            case "rejoin" -> rejoin();
             case "first-switchover" -> first("switchover", Event.SWITCHOVER);
             case "first-postmaster" -> first("postmaster killed", Event.POSTGRESQL_KILLED);
             case "slow-disk" ->
@@ -206,6 +207,14 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
                 compare("host lost", standard.outageMillis(Event.HOST_LOST, delay), reference);
                 compare("host lost, eager failover", eager, reference);
             }
+        }
+    }
+
+    private void rejoin() throws IOException, SQLException {
+        for (int round = 0; round < ROUNDS; round++) {
+            Duration delay = delay(round, ROUNDS);
+            pair("return of a diverged primary until it streams", "ms", round, cluster ->
+                    (double) new DivergedPrimary(cluster).rejoin(delay).toMillis());
         }
     }
 
@@ -393,7 +402,7 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
         return "postgresql://" + cluster.network().address(cluster.awaitHealthy()) + login(cluster);
     }
 
-    private static String login(ComparedCluster cluster) {
+    static String login(ComparedCluster cluster) {
         return "/app?user=app&password=" + URLEncoder.encode(cluster.password(), StandardCharsets.UTF_8);
     }
 

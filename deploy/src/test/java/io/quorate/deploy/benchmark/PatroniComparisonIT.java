@@ -59,7 +59,13 @@ class PatroniComparisonIT {
 
     /** Creates new clusters for each group of parts, because accumulated WAL would prolong every rewind. */
     @ParameterizedTest
-    @ValueSource(strings = {"idle,commands,pgbench", "switchover,postmaster,host", "first-switchover,first-postmaster"})
+    @ValueSource(
+            strings = {
+                "idle,commands,pgbench",
+                "switchover,postmaster,host",
+                "first-switchover,first-postmaster",
+                "rejoin"
+            })
     void compares_quorate_with_patroni(String group) throws IOException, SQLException {
         List<String> parts = Stream.of(group.split(",", -1))
                 .filter(BenchmarkIT.listProperty("benchmark.parts", group)::contains)
