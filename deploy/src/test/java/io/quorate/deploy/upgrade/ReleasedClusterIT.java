@@ -91,9 +91,15 @@ class ReleasedClusterIT {
         assertOpens("136a7c00", "20261230-023749F", "20261230-023755F");
     }
 
+    @Tag("slow")
     @Test
     void the_cluster_of_65bcf0be_opens_with_its_policy_and_backups_and_keeps_its_interface() throws IOException {
         assertOpens("65bcf0be", "20270101-081022F", "20270101-081040F");
+    }
+
+    @Test
+    void the_cluster_of_a04d9285_opens_with_its_policy_and_backups_and_keeps_its_interface() throws IOException {
+        assertOpens("a04d9285", "20270104-062035F", "20270104-062059F");
     }
 
     private static void assertOpens(String version, String firstBackup, String secondBackup) throws IOException {
