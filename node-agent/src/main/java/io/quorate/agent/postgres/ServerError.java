@@ -14,7 +14,8 @@ import java.util.stream.Collectors;
  * understands English messages. In other languages it recognizes only FATAL and PANIC, which are not translated.
  */
 public final class ServerError {
-    private static final int MAX_LENGTH = 300;
+    /** Leaves room for a hint, a long path and the error of the operating system that follows the path. */
+    private static final int MAX_LENGTH = 500;
 
     /**
      * Matches the line separator of a log, either a line break or the separator with which {@code ServerLog} joins

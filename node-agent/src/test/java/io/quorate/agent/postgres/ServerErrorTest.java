@@ -89,9 +89,9 @@ class ServerErrorTest {
 
     @Test
     void a_long_reason_is_truncated_at_a_character_boundary() {
-        assertThat(ServerError.brief("\uD83D\uDE00".repeat(400)))
+        assertThat(ServerError.brief("\uD83D\uDE00".repeat(600)))
                 .endsWith("\uDE00...")
-                .hasSize(603);
+                .hasSize(1003);
     }
 
     @Test

@@ -81,6 +81,9 @@ record StandbyRestore(
                     options(layout, isDelta),
                     bytes,
                     Deadline.afterIdleProgram(stallLimit, pacer::start));
+        } catch (OperationFailed e) {
+            throw new OperationFailed(
+                    "could not restore " + name() + " on " + context.settings().node(), e);
         }
         new StandingFence(directory).restore();
         // This also removes pgBackRest's restore_command, which would fetch WAL regardless of an election promise.

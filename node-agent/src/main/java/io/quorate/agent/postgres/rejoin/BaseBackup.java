@@ -93,7 +93,8 @@ final class BaseBackup implements CloneSource {
         });
         ProgramRun run = programs.run("pg_basebackup", arguments, deadline, transfer::read);
         if (!run.isSuccess()) {
-            throw new OperationFailed("pg_basebackup " + TransferProgress.summary(run));
+            throw new OperationFailed(TransferProgress.failure(
+                    "pg_basebackup", run, context.settings().node(), upstream.node()));
         }
         if (autoConfig.isPresent()) {
             context.writer().write(directory.resolve(ServerFiles.AUTO_CONFIG), RawText.bytes(autoConfig.get()));

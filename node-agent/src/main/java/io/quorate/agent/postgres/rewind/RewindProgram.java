@@ -16,6 +16,7 @@ import io.quorate.agent.postgres.wal.WalSegments;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -35,12 +36,13 @@ public final class RewindProgram {
     /**
      * The result of one run of pg_rewind.
      *
+     * @param failure the cause, if pg_rewind failed
      * @param mayHaveChanged false only if it is certain that the data directory is unchanged
      */
-    public record Outcome(ProgramRun run, boolean mayHaveChanged) {
+    public record Outcome(Optional<String> failure, boolean mayHaveChanged) {
         public void requireSuccess() throws OperationFailed {
-            if (!run.isSuccess()) {
-                throw new OperationFailed("pg_rewind " + TransferProgress.summary(run));
+            if (failure.isPresent()) {
+                throw new OperationFailed(failure.get());
             }
         }
     }
@@ -86,7 +88,11 @@ public final class RewindProgram {
         if (run.isSuccess()) {
             flush.requireSuccess(stallLimit);
         }
-        return new Outcome(run, hasBegunChanges.get() || !run.isReadToEnd());
+        Optional<String> failure = run.isSuccess()
+                ? Optional.empty()
+                : Optional.of(TransferProgress.failure(
+                        "pg_rewind", run, context.settings().node(), upstream.node()));
+        return new Outcome(failure, hasBegunChanges.get() || !run.isReadToEnd());
     }
 
     private List<String> arguments(Upstream upstream) {

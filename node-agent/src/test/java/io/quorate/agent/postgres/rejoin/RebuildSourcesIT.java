@@ -55,7 +55,8 @@ class RebuildSourcesIT extends RebuildFixture {
         assertThat(node.failed(cloneAutomatically())).contains("--from backup cannot catch up");
 
         corruptBackup();
-        assertThat(node.failed(reinit(FROM_BACKUP))).contains("pgbackrest restore");
+        assertThat(node.failed(reinit(FROM_BACKUP)))
+                .contains(" on " + node.settings().node() + ": pgbackrest restore");
         assertThat(node.failed(cloneAutomatically())).contains("pgbackrest restore");
         assertThat(retained()).isEmpty();
 
