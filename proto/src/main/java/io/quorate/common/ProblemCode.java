@@ -374,6 +374,12 @@ public enum ProblemCode {
                     "wait: the agent retries the rewind, and clones the node if it keeps failing; 'clusterctl"
                             + " reinit NODE' starts a clone now",
                     "clusterctl reinit NODE")),
+    REWIND_BLOCKED(
+            ProblemSeverity.NODE,
+            "a rewind is waiting for access to a file",
+            Hint.of(
+                    "on the node that has the file, give the user that PostgreSQL runs as read and write access to it, or"
+                            + " move it away if PostgreSQL does not need it; the rewind then continues automatically")),
     REJOIN_UNFINISHED(ProblemSeverity.NODE, "a clone or rewind is unfinished", Hints.AGENT_LOG),
     REPLICATION_LOGIN_REFUSED(
             ProblemSeverity.NODE, "PostgreSQL refuses replication connections of the agent", Hints.AGENT_LOG),

@@ -19,6 +19,7 @@ import io.quorate.common.EventCode;
 import io.quorate.common.LegacyText;
 import io.quorate.common.Operation;
 import io.quorate.common.OperationCode;
+import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
 import io.quorate.consensus.command.ClusterCommand.ReleaseLease;
 import io.quorate.consensus.command.ClusterCommand.RenewLease;
@@ -543,7 +544,10 @@ final class NodeActions {
                     .addKeyValue("reason", failed.reason())
                     .log("an operation failed");
             Remark why = name.failure(ServerError.brief(failed.reason()));
-            memory.operationFailed(why);
+            memory.operationFailed(
+                    failed.extent() == ActionResult.Extent.FILE_INACCESSIBLE
+                            ? ProblemCode.REWIND_BLOCKED.remark(why.text())
+                            : why);
             noteFailure(why.text());
         } else {
             LOG.atDebug()

@@ -123,7 +123,7 @@ final class RejoinMemory {
             rewindTried = true;
         } else if (request != ServerRequest.REINIT) {
             rewindTried |= switch (failed.extent()) {
-                case BEFORE_BEGIN -> false;
+                case BEFORE_BEGIN, FILE_INACCESSIBLE -> false;
                 case SOURCE_LOST, INTERRUPTED_BY_ELECTION -> ++lostRewindSources >= MAX_LOST_REWIND_SOURCES;
                 case NOT_KNOWN, COMMITS_BLOCKED -> ++failedRewinds >= MAX_FAILED_REWINDS;
                 case FOR_DATA -> true;

@@ -23,7 +23,7 @@ public sealed interface ActionResult<T> {
          * its data are unchanged.
          */
         public boolean isBeforeStart() {
-            return extent == Extent.BEFORE_BEGIN;
+            return extent == Extent.BEFORE_BEGIN || extent == Extent.FILE_INACCESSIBLE;
         }
     }
 
@@ -34,6 +34,8 @@ public sealed interface ActionResult<T> {
         /** Another server, on which the operation depends, failed during the operation. */
         SOURCE_LOST,
         BEFORE_BEGIN,
+        /** A rewind has not started, because of a file that only an operator can make accessible. */
+        FILE_INACCESSIBLE,
         /** The agent interrupted the operation, because an election needs this node's promise. */
         INTERRUPTED_BY_ELECTION,
         /** The operation was abandoned because commits are waiting for a synchronous standby. */

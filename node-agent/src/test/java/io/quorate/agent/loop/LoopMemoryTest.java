@@ -137,6 +137,15 @@ class LoopMemoryTest {
     }
 
     @Test
+    void an_inaccessible_file_never_leads_to_a_clone() {
+        for (int attempt = 0; attempt < 100; attempt++) {
+            memory.rewound(new ActionResult.Failed<>("unreadable", ActionResult.Extent.FILE_INACCESSIBLE));
+        }
+
+        assertThat(memory.view().rewindTried()).isFalse();
+    }
+
+    @Test
     void ten_crashes_of_the_source_do_not_give_up_a_rewind_but_missing_wal_does() {
         for (int crash = 0; crash < 10; crash++) {
             memory.rewound(ActionResult.failedDueToSource("the primary restarted"));

@@ -65,7 +65,7 @@ public final class Remedies {
 
     /** Returns the advice for a standby that does not stream. After a failed rewind the agent retries or clones without the operator. */
     static Hint forStandby(NodeId node, NodeState state, Remark cause) {
-        if (cause.code() == ProblemCode.ARCHIVE_CATCH_UP) {
+        if (cause.code() == ProblemCode.ARCHIVE_CATCH_UP || cause.code() == ProblemCode.REWIND_BLOCKED) {
             return cause.code().hint(node.name());
         }
         if (cause.code() != ProblemCode.REWIND_FAILED) {

@@ -6,6 +6,7 @@ import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.rewind.CloneRequired;
+import io.quorate.agent.postgres.rewind.FileInaccessible;
 import io.quorate.agent.postgres.rewind.SourceLost;
 import io.quorate.agent.postgres.session.RefusedByServer;
 import java.io.IOException;
@@ -26,6 +27,8 @@ public final class Attempts {
             return ActionResult.failedDueToSource(operation + ": " + e.getMessage());
         } catch (CommitsBlocked e) {
             return new ActionResult.Failed<>(operation + ": " + e.getMessage(), ActionResult.Extent.COMMITS_BLOCKED);
+        } catch (FileInaccessible e) {
+            return new ActionResult.Failed<>(operation + ": " + e.getMessage(), ActionResult.Extent.FILE_INACCESSIBLE);
         } catch (OperationNotStarted e) {
             return ActionResult.failedBeforeStart(operation + ": " + e.getMessage());
         } catch (OperationFailed e) {

@@ -139,9 +139,18 @@ final class RejoinSource {
      * @throws OperationNotStarted with the source's error, if the connection or the query fails
      */
     <T> T run(Query<T> query) throws OperationFailed {
-        try (ServerSession session = context.sessions()
-                .openUpstream(upstream, context.secrets().replicationPassword(), deadline.atMost(CONNECT))) {
+        try (ServerSession session = open()) {
             return query.run(session);
+        } catch (SQLException e) {
+            throw new OperationNotStarted(UpstreamRefusal.describe(upstream, e));
+        }
+    }
+
+    /** Opens a session on the source, and fails like {@link #run}. */
+    ServerSession open() throws OperationFailed {
+        try {
+            return context.sessions()
+                    .openUpstream(upstream, context.secrets().replicationPassword(), deadline.atMost(CONNECT));
         } catch (SQLException e) {
             throw new OperationNotStarted(UpstreamRefusal.describe(upstream, e));
         }

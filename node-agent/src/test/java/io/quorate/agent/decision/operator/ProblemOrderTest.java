@@ -82,6 +82,10 @@ final class ProblemOrderTest {
         assertThat(Remedies.forStandby(C, NodeState.REWINDING, ProblemCode.REWIND_FAILED.remark(lost))
                         .text())
                 .contains("retries the rewind", "clusterctl reinit node-c");
+        assertThat(Remedies.forStandby(C, NodeState.FENCED, ProblemCode.REWIND_BLOCKED.remark("Keine Berechtigung"))
+                        .text())
+                .contains("continues automatically")
+                .doesNotContain("reinit");
     }
 
     @Test
