@@ -213,6 +213,7 @@ public final class RewindRun {
         source().requireReady(1);
         source().requireSameSystem();
         List<Optional<String>> unused = source().run(session -> session.row(PRIVILEGE_CHECK));
+        new RewindAccessCheck(context, upstream, step()).run();
         return startTime;
     }
 
