@@ -7,7 +7,10 @@ import io.quorate.agent.fencing.StandingFence;
 import io.quorate.agent.observation.DataDirectory;
 import io.quorate.agent.observation.ServerObservation;
 import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.postgres.ServerError;
 import io.quorate.agent.postgres.local.StallingRelay;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
@@ -19,6 +22,8 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -158,20 +163,69 @@ class RejoinIT {
         a.done(a.server().startFenced(LIMIT));
     }
 
-    /** Simulates a directory at the root of a volume, where only root can read {@code lost+found}. */
-    @Tag("slow")
     @Test
-    void a_rewind_that_fails_before_it_changes_anything_leaves_the_directory_as_it_was() throws IOException {
+    void an_inaccessible_file_is_reported_before_a_rewind_changes_anything() throws IOException {
         divergeByCrash();
-        Path closed = Files.createDirectory(b.dataFile("pg_wal/lost+found"));
-        Files.setPosixFilePermissions(closed, Set.of());
+        String table = b.query("SELECT pg_relation_filepath('kept')").get(0);
+        b.execute("CHECKPOINT");
+        for (TestServer node : List.of(a, b)) {
+            FileOwner owner = FileOwner.of(node.settings().data());
+            owner.assignTo(Files.writeString(node.dataFile("base/1/a copy"), "x"));
+            owner.assignTo(Files.createDirectory(node.dataFile("pg_wal/lost+found")));
+            owner.assignTo(Files.createDirectory(node.dataFile("reports")));
+        }
+        FileOwner.of(b.settings().data()).assignTo(Files.createFile(b.dataFile("reports/new")));
 
-        String reason = a.failed(a.server().rewindTo(b.asUpstream(), LIMIT));
+        for (TestServer node : List.of(a, b)) {
+            for (String name : List.of("base/1/a copy", table, "pg_wal/lost+found")) {
+                assertRewindIsBlocked(node, name, "---------");
+            }
+        }
+        assertRewindIsBlocked(a, "reports", "r-xr-xr-x");
 
-        assertThat(reason).contains("could not fetch file list").contains("lost+found");
-        assertThat(a.observe().dataDirectory()).isEqualTo(DataDirectory.PRESENT);
-        Files.delete(closed);
         a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
+    }
+
+    private void assertRewindIsBlocked(TestServer node, String name, String mode) throws IOException {
+        Path file = node.dataFile(name);
+        Set<PosixFilePermission> usual = Files.getPosixFilePermissions(file);
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(mode));
+        byte[] control = Files.readAllBytes(a.dataFile("global/pg_control"));
+
+        ActionResult<Void> result = a.server().rewindTo(b.asUpstream(), LIMIT);
+
+        assertThat(ServerError.brief(a.failed(result)))
+                .contains("on " + node.settings().node() + ":", name, "Permission denied");
+        assertThat(((ActionResult.Failed<Void>) result).extent()).isEqualTo(ActionResult.Extent.FILE_INACCESSIBLE);
+        assertThat(a.dataFile("global/pg_control")).hasBinaryContent(control);
+        Files.setPosixFilePermissions(file, usual);
+    }
+
+    @Test
+    void inaccessible_files_that_pg_rewind_skips_or_removes_do_not_block_a_rewind() throws IOException {
+        divergeByCrash();
+        for (TestServer node : List.of(a, b)) {
+            for (String name :
+                    List.of("pg_replslot/x", "base/pgsql_tmp7", "global/pg_internal.init.7", "backup_manifest")) {
+                Files.setPosixFilePermissions(Files.writeString(node.dataFile(name), "x"), Set.of());
+            }
+        }
+        Files.setPosixFilePermissions(Files.writeString(a.dataFile("only here"), "x"), Set.of());
+        Files.setPosixFilePermissions(
+                Files.createDirectory(a.dataFile("empty")), PosixFilePermissions.fromString("r-xr-xr-x"));
+        // A dangling link behaves like a file that is removed after its directory has been listed.
+        Files.createSymbolicLink(b.dataFile("base/1/999999"), Path.of("gone"));
+        Files.createSymbolicLink(b.dataFile("vanished"), Path.of("gone"));
+
+        a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
+    }
+
+    @Test
+    void a_failed_clone_names_the_file_and_its_node() throws IOException {
+        Files.setPosixFilePermissions(Files.writeString(a.dataFile("settings.bak"), "x"), Set.of());
+
+        assertThat(ServerError.brief(b.failed(b.server().cloneFrom(a.asUpstream(), LIMIT))))
+                .endsWith("after an error on node-a: could not open file \"./settings.bak\": Permission denied");
     }
 
     @Tag("slow")
