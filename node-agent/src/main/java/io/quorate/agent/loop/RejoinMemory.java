@@ -18,10 +18,10 @@ final class RejoinMemory {
     private static final int MAX_FAILED_STARTS = 3;
     private static final int MAX_FAILED_REWINDS = 3;
     /**
-     * How often a rewind is retried after losing its source. A clone from such a source would fail too. The limit
-     * covers the case that pg_rewind itself makes the source crash.
+     * How often a rewind is retried after losing its source or finding an inaccessible file. A clone would usually fail
+     * too. The limit covers a pg_rewind that makes the source crash, and a file that a clone does not need.
      */
-    private static final int MAX_LOST_REWIND_SOURCES = 30;
+    private static final int MAX_HINDERED_REWINDS = 30;
     /**
      * How long starts must keep failing before the data counts as unusable. A late mount or a briefly full disk is no
      * reason to discard data.
@@ -48,7 +48,7 @@ final class RejoinMemory {
     private boolean rewindTried;
     private boolean hasInterruptedRewind;
     private int failedRewinds;
-    private int lostRewindSources;
+    private int hinderedRewinds;
     private int failedStarts;
 
     RejoinMemory(LongSupplier nanoTime) {
@@ -123,8 +123,9 @@ final class RejoinMemory {
             rewindTried = true;
         } else if (request != ServerRequest.REINIT) {
             rewindTried |= switch (failed.extent()) {
-                case BEFORE_BEGIN, FILE_INACCESSIBLE -> false;
-                case SOURCE_LOST, INTERRUPTED_BY_ELECTION -> ++lostRewindSources >= MAX_LOST_REWIND_SOURCES;
+                case BEFORE_BEGIN -> false;
+                case SOURCE_LOST, INTERRUPTED_BY_ELECTION, FILE_INACCESSIBLE ->
+                    ++hinderedRewinds >= MAX_HINDERED_REWINDS;
                 case NOT_KNOWN, COMMITS_BLOCKED -> ++failedRewinds >= MAX_FAILED_REWINDS;
                 case FOR_DATA -> true;
             };
@@ -146,7 +147,7 @@ final class RejoinMemory {
     private void resetRewinds() {
         rewindTried = false;
         failedRewinds = 0;
-        lostRewindSources = 0;
+        hinderedRewinds = 0;
     }
 
     /** Records the primary's assessment of this standby's WAL. */

@@ -137,12 +137,13 @@ class LoopMemoryTest {
     }
 
     @Test
-    void an_inaccessible_file_never_leads_to_a_clone() {
-        for (int attempt = 0; attempt < 100; attempt++) {
+    void an_inaccessible_file_leads_to_a_clone_only_after_thirty_attempts() {
+        for (int attempt = 0; attempt < 30; attempt++) {
+            assertThat(memory.view().rewindTried()).isFalse();
             memory.rewound(new ActionResult.Failed<>("unreadable", ActionResult.Extent.FILE_INACCESSIBLE));
         }
 
-        assertThat(memory.view().rewindTried()).isFalse();
+        assertThat(memory.view().rewindTried()).isTrue();
     }
 
     @Test

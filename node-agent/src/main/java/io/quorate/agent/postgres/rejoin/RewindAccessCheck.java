@@ -1,7 +1,5 @@
 package io.quorate.agent.postgres.rejoin;
 
-import static java.util.Objects.requireNonNullElse;
-
 import io.quorate.agent.os.DaemonThreads;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.Upstream;
@@ -26,12 +24,16 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Finds a file that pg_rewind could not read on the source or write on this node. pg_rewind would notice it only after
  * it has begun to change the data directory. Every relation file counts, because which of them it copies is not known yet.
  */
 final class RewindAccessCheck {
+    private static final Logger LOG = LoggerFactory.getLogger(RewindAccessCheck.class);
+
     /** Matches the paths that pg_rewind does not copy, and removes from its target ({@code filemap.c}). */
     private static final Pattern SKIPPED = Pattern.compile(
             "^pg_(dynshmem|notify|replslot|serial|snapshots|stat_tmp|subtrans)/|/pgsql_tmp|(^|/)(pg_internal[.]init[^/]*"
@@ -80,7 +82,7 @@ final class RewindAccessCheck {
      * Checks both data directories, unless pg_rewind has already finished. The caller must have checked the role's
      * privileges, because their lack has the same SQLSTATE as an unreadable file.
      *
-     * @throws FileInaccessible if there is such a file. Any other exception means that this is unknown
+     * @throws FileInaccessible if there is such a file. If that is unknown, pg_rewind is left to find out
      */
     void run() throws IOException, OperationFailed {
         if (context.rejoin()
@@ -98,11 +100,8 @@ final class RewindAccessCheck {
             for (String line : restricted.get()) {
                 requireUnneeded(line.charAt(0), Path.of(line.substring(1)), session);
             }
-        } catch (SQLException e) {
-            throw new OperationFailed("could not check the files on " + upstream.node(), e);
-        } catch (ExecutionException e) {
-            throw new OperationFailed(
-                    "could not check the files on " + context.settings().node(), requireNonNullElse(e.getCause(), e));
+        } catch (SQLException | ExecutionException e) {
+            LOG.atWarn().log("could not check whether pg_rewind can access all files: {}", e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new OperationNotStarted("interrupted");

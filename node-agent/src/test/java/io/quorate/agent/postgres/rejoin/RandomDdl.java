@@ -64,7 +64,7 @@ final class RandomDdl {
         commands.add("-- " + next);
         for (int i = 0; i < count; i++) {
             String database = pick(databases.keySet());
-            if (random.nextInt(4) == 0) {
+            if (random.nextInt(6) == 0) {
                 changeDatabases(database);
             } else {
                 changeTables(database);
