@@ -18,6 +18,7 @@ import io.quorate.agent.postgres.rejoin.RemovalEvidence;
 import io.quorate.agent.postgres.rejoin.SourceAgent;
 import io.quorate.agent.postgres.rejoin.SourceAgent.Question;
 import io.quorate.agent.postgres.rejoin.SourceAgent.Verdict;
+import io.quorate.agent.postgres.rejoin.UndecidedRelations;
 import io.quorate.agent.rpc.GrpcResponses;
 import io.quorate.agent.rpc.Refusals;
 import io.quorate.consensus.model.Lsn;
@@ -63,9 +64,14 @@ public final class RewindSourceService extends RewindSourceServiceGrpc.RewindSou
     public RewindSourceService(Scheduler scheduler, Optional<LocalPostgresServer> server, PeerChannels channels) {
         this.server = server;
         this.channels = channels;
-        server.ifPresent(local -> local.undecidedRelations().askThrough(this::ask));
-        decisions = server.map(local -> new TaskRunner(Task.RETAINED_RELATIONS, local.undecidedRelations()::decide));
-        decisions.ifPresent(scheduler::start);
+        this.decisions = server.map(local -> {
+            UndecidedRelations undecided = local.undecidedRelations();
+            TaskRunner task = new TaskRunner(Task.RETAINED_RELATIONS, undecided::decide);
+            undecided.askThrough(this::ask);
+            undecided.onQuestion(task::runSoon);
+            scheduler.start(task);
+            return task;
+        });
     }
 
     private Optional<List<Verdict>> ask(NodeId source, Question question) throws InterruptedException {

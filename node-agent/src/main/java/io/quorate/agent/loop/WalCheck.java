@@ -96,6 +96,12 @@ final class WalCheck {
      * died before {@link #afterPromotion}. The next check marks the damage.
      */
     Optional<String> duringPromotion() {
+        boolean isMarked = steps.flatMap(WalSteps::damagedIncarnation)
+                .filter(marked -> view.server().incarnation().equals(Optional.of(marked)))
+                .isPresent();
+        if (isMarked && !LostWal.isDamaged(view)) {
+            return Optional.of("a restart of the server has damaged a database");
+        }
         if (verified.isEmpty()
                 || parts.processes().postmaster().equals(view.server().postmaster())) {
             return Optional.empty();

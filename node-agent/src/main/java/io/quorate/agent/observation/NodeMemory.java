@@ -24,7 +24,7 @@ import java.util.Optional;
  * @param servedPosition the last WAL position that the server reported as primary; empty if anything but a planned stop
  *     has happened to the server since, or if the lease has been unsafe
  * @param flushedWal the furthest position that this node has observed as flushed, also under earlier agents
- * @param damagedIncarnation the incarnation that began because the data directory had lost flushed WAL
+ * @param damagedIncarnation the incarnation that has lost flushed WAL, or that crash recovery has damaged
  * @param crashes the events that decide whether a crashed primary is restarted in place
  * @param failedSwitchover the ID of the last switchover that this node cancelled, or 0
  * @param postponedHandOver why a switchover is currently postponed while clients keep writing; empty if it is not

@@ -50,7 +50,7 @@ public enum Task {
     SCHEDULE("schedule", 1, 60, ERROR, "process the scheduled operations", CLUSTER),
     DETACH("release", 0.5, 60, ERROR, "write the state that a detach needs", SETTINGS, CLUSTER),
     STANDBY_IMAGE("standby-image", 10, 60, WARN, "remove the standby image of a major upgrade"),
-    RETAINED_RELATIONS("retained-relations", 2, 60, WARN, "decide about retained relation data", STATUS),
+    RETAINED_RELATIONS("retained-relations", 5, 0, WARN, "decide about retained relation data"),
     OFFLINE_RESTORE("offline-restore", 2, 0, WARN, "complete an interrupted restore", START),
     ADOPTION("adoption", 0.2, 0.2, WARN, "record the adopted server's settings", START),
     CA_ROTATION("ca-rotation", 1, 0, ERROR, "rotate the certificate authority"),

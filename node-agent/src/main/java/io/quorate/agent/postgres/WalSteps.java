@@ -29,7 +29,7 @@ public interface WalSteps {
      */
     List<WalPosition> forksOf(Timeline timeline);
 
-    /** Returns the incarnation that {@link #markDamaged} has started, once it has been observed. Never blocks. */
+    /** Returns the incarnation if {@link #markDamaged} or a start has marked it, once that has been observed. Never blocks. */
     Optional<Incarnation> damagedIncarnation();
 
     /**

@@ -31,6 +31,7 @@ import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.Proposals;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.WalPosition;
 import java.lang.reflect.Proxy;
@@ -49,6 +50,7 @@ class WalCheckTest {
     private static final ClusterState STATE = ClusterStates.quorum(ClusterStates.expired());
 
     private Duration now = Duration.ZERO;
+    private Optional<Incarnation> damaged = Optional.empty();
 
     @Test
     void a_status_that_arrives_during_the_check_reveals_the_loss() {
@@ -68,6 +70,16 @@ class WalCheckTest {
         assertThat(now).isZero();
     }
 
+    @Test
+    void a_promotion_stops_if_its_restart_has_damaged_a_database() {
+        WalCheck check = walCheck(Map::of);
+        assertThat(check.duringPromotion()).isEmpty();
+
+        damaged = Optional.of(ClusterStates.incarnation(NODE_A));
+
+        assertThat(check.duringPromotion()).isPresent();
+    }
+
     private static Map<NodeId, SeenStatus> status(WalPosition position, Duration age) {
         try {
             NodeStatus status = NodeStatusCodec.decode(NodeStatusCodec.encode(Observations.standby(NODE_B)).toBuilder()
@@ -80,6 +92,10 @@ class WalCheckTest {
     }
 
     private Optional<String> check(Supplier<Map<NodeId, SeenStatus>> statuses) {
+        return walCheck(statuses).beforePromise(END);
+    }
+
+    private WalCheck walCheck(Supplier<Map<NodeId, SeenStatus>> statuses) {
         WalSteps wal = stub(
                 WalSteps.class,
                 Map.of(
@@ -89,6 +105,8 @@ class WalCheckTest {
                         any -> ActionResult.done(Optional.of(END)),
                         "isInsideRecord",
                         any -> ActionResult.done(false),
+                        "damagedIncarnation",
+                        any -> damaged,
                         "markDamaged",
                         any -> ActionResult.done()));
         NodeParts parts = new NodeParts(
@@ -128,7 +146,7 @@ class WalCheckTest {
                 RenewalView.NOT_DUE,
                 new LoopMemoryBuilder().remembered(),
                 statuses.get());
-        return new WalCheck(parts, view).beforePromise(END);
+        return new WalCheck(parts, view);
     }
 
     private boolean await(BooleanSupplier condition, Duration limit) {

@@ -136,14 +136,23 @@ public final class DataIncarnation {
     }
 
     /** Durably starts a new incarnation that is marked as damaged. Both are one write, so a crash cannot separate them. */
-    public synchronized void renewAsDamaged(String why) throws IOException, InterruptedException {
-        String unused = begin(DirectoryIdentity.of(files), true, why);
+    public synchronized void renewAsDamaged() throws IOException, InterruptedException {
+        String unused = begin(DirectoryIdentity.of(files), true, "it has lost flushed WAL");
     }
 
-    /** Durably removes the mark of {@link #renewAsDamaged}, and keeps the ID. */
+    /** Durably marks the incarnation as damaged and keeps its ID. Its WAL is intact, so its promises still count. */
+    public synchronized void markDamaged() throws IOException {
+        setDamaged(true);
+    }
+
+    /** Durably removes the mark of damage, and keeps the ID. */
     public synchronized void acceptDamage() throws IOException {
+        setDamaged(false);
+    }
+
+    private void setDamaged(boolean isDamaged) throws IOException {
         IncarnationRecord entry = known.orElseThrow(() -> new IOException("the data directory has no incarnation"));
-        record(new IncarnationRecord(entry.id(), entry.createdAt(), false, entry.identity()));
+        record(new IncarnationRecord(entry.id(), entry.createdAt(), isDamaged, entry.identity()));
     }
 
     /** Durably removes the record, so that the directory stops belonging to this node as soon as it has no fence. */
@@ -258,7 +267,7 @@ public final class DataIncarnation {
      * The stored record of an incarnation.
      *
      * @param createdAt the creation time of the PG_VERSION file; {@link #UNKNOWN} if it cannot be determined
-     * @param isDamaged whether this incarnation began because the directory had lost flushed WAL or its effects
+     * @param isDamaged whether the directory has lost flushed WAL, or data that replay does not restore
      */
     private record IncarnationRecord(String id, String createdAt, boolean isDamaged, DirectoryIdentity identity) {
         String text() {

@@ -28,7 +28,6 @@ public final class StoredCatalog implements Catalog {
     private static final long PG_AUTHID = 1260;
     private static final long PG_DATABASE = 1262;
     private static final long PG_NAMESPACE = 2615;
-    private static final long DEFAULT_TABLESPACE = 1663;
     private static final long HEAP_ACCESS_METHOD = 2;
     private static final String RELATION_MAP = "pg_filenode.map";
 
@@ -201,10 +200,7 @@ public final class StoredCatalog implements Catalog {
     }
 
     private Path directory(long tablespace, Database database) {
-        Path parent = tablespace == DEFAULT_TABLESPACE
-                ? data.resolve("base")
-                : data.resolve("pg_tblspc").resolve(Long.toString(tablespace)).resolve(versionDirectory);
-        return parent.resolve(Long.toString(database.oid()));
+        return new DatabaseDirectory(tablespace, database.oid()).in(data, versionDirectory);
     }
 
     private static Path mappedFile(Path directory, long catalog) throws IOException {

@@ -28,9 +28,8 @@ public enum RelationUse {
     private static final Logger LOG = LoggerFactory.getLogger(RelationUse.class);
     private static final Duration DATABASE_TIMEOUT = Duration.ofSeconds(3);
 
-    /** Dropping or moving a database holds this lock while the files are removed. */
-    private static final String IS_LOCKED = "SELECT EXISTS (SELECT FROM pg_locks WHERE locktype = 'object'"
-            + " AND classid = 'pg_database'::regclass AND objid = ?::oid AND mode = 'AccessExclusiveLock' AND granted)";
+    private static final String LOCKED = "SELECT objid::text FROM pg_locks WHERE locktype = 'object'"
+            + " AND classid = 'pg_database'::regclass AND mode = 'AccessExclusiveLock' AND granted";
 
     /** An interrupted DROP DATABASE leaves the connection limit -2. */
     private static final String NAME =
@@ -60,6 +59,11 @@ public enum RelationUse {
         return uses;
     }
 
+    /** Returns the databases that may be being dropped or moved. Both remove the files first, and hold a lock meanwhile. */
+    public static Set<Long> databasesBeingRemoved(ServerSession session) throws SQLException {
+        return session.rows(LOCKED).stream().map(row -> new Row(row).number(0)).collect(Collectors.toSet());
+    }
+
     private static Optional<Set<String>> usedAmong(
             ServerContext context, ServerSession session, List<RelationPath> files, Deadline deadline)
             throws SQLException {
@@ -69,7 +73,7 @@ public enum RelationUse {
         }
         // The lock is read first. Once it is gone, pg_database shows the outcome.
         List<List<Optional<String>>> database =
-                session.isTrue(IS_LOCKED, Long.toString(oid)) ? List.of() : session.rows(NAME, Long.toString(oid));
+                databasesBeingRemoved(session).contains(oid) ? List.of() : session.rows(NAME, Long.toString(oid));
         if (database.isEmpty()) {
             return Optional.of(Set.of());
         }

@@ -37,11 +37,14 @@ final class CrashRecoveryCheck {
     private final ServerContext context;
     private final ControlData control;
     private final Path data;
+    private final String tablespaceDirectory;
 
     CrashRecoveryCheck(ServerContext context, ControlData control) {
         this.context = context;
         this.control = control;
         this.data = context.files().data();
+        this.tablespaceDirectory = control.tablespaceDirectory(
+                DataDirectoryProbe.majorVersion(data).orElse(0));
     }
 
     /**
@@ -61,9 +64,8 @@ final class CrashRecoveryCheck {
         String detail = "after a crash, " + damage.get();
         LOG.atError().addKeyValue("node", context.settings().node()).log("this node needs a new clone: {}", detail);
         new KnownDamage(context).recordReplayDamage(detail);
-        Optional<String> incarnation = context.incarnation().read();
-        if (incarnation.isPresent() && !incarnation.equals(context.incarnation().damagedId())) {
-            context.incarnation().renewAsDamaged("crash recovery damages a database");
+        if (context.incarnation().read().isPresent()) {
+            context.incarnation().markDamaged();
         }
     }
 
@@ -90,15 +92,18 @@ final class CrashRecoveryCheck {
                 .orElse(new Lsn(Long.MAX_VALUE)));
         Lsn unused = wal.scan(control.redo(), record -> {
             boolean isIncomplete = copies.read(record);
-            return isIncomplete && (mayHaveLaterCopy || copies.hasCopies() || endOfFirstSegment.isAfter(record.end()));
+            return isIncomplete && (mayHaveLaterCopy || !copies.isEmpty() || endOfFirstSegment.isAfter(record.end()));
         });
+        // Replay removes a directory without advancing the minimum recovery point, so only the disk shows the last
+        // removals.
+        copies.directories().stream()
+                .filter(directory -> Files.notExists(directory.in(data, tablespaceDirectory)))
+                .forEach(copies::removed);
         return copies.damage();
     }
 
     /** Uses the file PG_VERSION of each database, which is written only when its directory is created or copied. */
     private boolean hasDatabaseCreatedSince(Instant time) throws IOException {
-        String tablespaceDirectory = control.tablespaceDirectory(
-                DataDirectoryProbe.majorVersion(data).orElse(0));
         List<Path> parents = new ArrayList<>(List.of(data.resolve("base")));
         entries(data.resolve("pg_tblspc")).forEach(link -> parents.add(link.resolve(tablespaceDirectory)));
         for (Path parent : parents) {

@@ -73,7 +73,7 @@ public final class LocalWalSteps implements WalSteps {
     @Override
     public ActionResult<Void> markDamaged() {
         return Attempts.runAndCatch("mark the data directory as damaged", Duration.ZERO, unused -> {
-            context.incarnation().renewAsDamaged("it has lost flushed WAL");
+            context.incarnation().renewAsDamaged();
             return ActionResult.done();
         });
     }

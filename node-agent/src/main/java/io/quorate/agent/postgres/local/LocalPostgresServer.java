@@ -189,8 +189,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
 
     @Override
     public Optional<RejoinSteps> rejoinSteps() {
-        return Optional.of(
-                new LocalRejoinSteps(context, this::beginChange, undecidedRelations.sourceAgent(), () -> isPortClosed));
+        return Optional.of(new LocalRejoinSteps(context, this::beginChange, undecidedRelations, () -> isPortClosed));
     }
 
     @Override
@@ -440,7 +439,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
         return attemptVoid("rewind", deadline, limit -> {
             context.live().promise().requireAllowed(upstream);
             beginChange();
-            new RewindRun(context, upstream, undecidedRelations.sourceAgent(), deadline).run();
+            new RewindRun(context, upstream, undecidedRelations, deadline).run();
         });
     }
 

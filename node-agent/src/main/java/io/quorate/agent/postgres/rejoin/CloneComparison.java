@@ -12,6 +12,7 @@ import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.sql.SQLException;
 import java.util.List;
 
@@ -38,7 +39,7 @@ final class CloneComparison {
     void requireComplete(ServerSession primary)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         TimelineHistory history = SourceWal.historyOf(primary);
-        new PrimaryFiles(primary, copy, control.pageBytes(), start, start)
+        new PrimaryFiles(primary, copy, control.pageBytes(), start, start, FileTime.fromMillis(0))
                 .compare(found -> requireExplained(found, history));
     }
 

@@ -40,7 +40,7 @@ public final class LocalRejoinSteps implements RejoinSteps {
 
     private final ServerContext context;
     private final Takeover takeover;
-    private final SourceAgent sourceAgent;
+    private final UndecidedRelations undecidedRelations;
     private final BooleanSupplier isPortClosed;
 
     /**
@@ -53,8 +53,11 @@ public final class LocalRejoinSteps implements RejoinSteps {
     }
 
     public LocalRejoinSteps(
-            ServerContext context, Takeover takeover, SourceAgent sourceAgent, BooleanSupplier isPortClosed) {
-        this.sourceAgent = sourceAgent;
+            ServerContext context,
+            Takeover takeover,
+            UndecidedRelations undecidedRelations,
+            BooleanSupplier isPortClosed) {
+        this.undecidedRelations = undecidedRelations;
         this.isPortClosed = isPortClosed;
         this.context = context;
         this.takeover = takeover;
@@ -99,7 +102,7 @@ public final class LocalRejoinSteps implements RejoinSteps {
         return Attempts.runAndCatch("rewind", stallLimit, limit -> {
             context.live().promise().requireAllowed(upstream);
             takeover.run();
-            new RewindRun(context, upstream, sourceAgent, stallLimit).resume();
+            new RewindRun(context, upstream, undecidedRelations, stallLimit).resume();
             return ActionResult.done();
         });
     }

@@ -10,6 +10,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -23,8 +25,10 @@ import java.util.Optional;
  *
  * @param replayed the position up to which the files in the directory have been created and extended
  * @param written the position up to which their pages have been written too
+ * @param modifiedSince limits the reading of first pages to newer files, because it takes most of the time
  */
-record PrimaryFiles(ServerSession primary, Path data, int pageBytes, Lsn replayed, Lsn written) {
+record PrimaryFiles(
+        ServerSession primary, Path data, int pageBytes, Lsn replayed, Lsn written, FileTime modifiedSince) {
     private static final String FILES = """
             WITH parents(path) AS (
                 SELECT 'base' UNION ALL
@@ -57,6 +61,8 @@ record PrimaryFiles(ServerSession primary, Path data, int pageBytes, Lsn replaye
     /** Passes all gaps to the judge, in batches. */
     void compare(Judge judge) throws IOException, SQLException, OperationFailed, InterruptedException {
         List<Gap> gaps = new ArrayList<>();
+        // Compiling the query would take longer than running it.
+        primary.execute("SET jit = off");
         primary.execute("DECLARE files NO SCROLL CURSOR WITH HOLD FOR " + FILES);
         List<List<Optional<String>>> batch;
         do {
@@ -81,11 +87,13 @@ record PrimaryFiles(ServerSession primary, Path data, int pageBytes, Lsn replaye
     private Optional<Long> missingOffset(RelationPath path, long primaryBytes) throws IOException, SQLException {
         Path file = data.resolve(path.text());
         try {
-            long bytes = Files.size(file);
+            BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
+            long bytes = attributes.size();
             // Replay creates a lost file again, with zeros in front of the page that it changes.
-            if (bytes > 0
-                    && !HeapFiles.isUsedPage(HeapFiles.pageHeader(file, 0))
-                    && unchangedPage(path, 0, 1, written).isPresent()) {
+            boolean startsWithZeros = bytes > 0
+                    && attributes.lastModifiedTime().compareTo(modifiedSince) >= 0
+                    && !HeapFiles.isUsedPage(HeapFiles.pageHeader(file, 0));
+            if (startsWithZeros && unchangedPage(path, 0, 1, written).isPresent()) {
                 return Optional.of(0L);
             }
             return bytes < primaryBytes

@@ -4,6 +4,7 @@ import io.quorate.agent.observation.MissingData;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.format.ControlData;
 import io.quorate.agent.postgres.format.StoredCatalog;
+import io.quorate.agent.postgres.format.WalReader;
 import io.quorate.agent.postgres.format.WalRecord;
 import io.quorate.agent.postgres.rejoin.RelationNames.RelationFile;
 import io.quorate.agent.postgres.wal.LocalWal;
@@ -16,6 +17,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -89,10 +91,15 @@ final class RelationGaps {
         if (isEmpty()) {
             return from;
         }
-        return new LocalWal(data, history, control.walSegmentBytes()).scan(from, record -> {
+        return new LocalWal(data, history, control.walSegmentBytes()).scan(from, excludingChangedUntil(to));
+    }
+
+    /** Returns a visitor for {@link WalReader#scan} that excludes the gaps which the records explain. */
+    Predicate<WalRecord> excludingChangedUntil(Lsn end) {
+        return record -> {
             record.storageChanges().forEach(this::exclude);
-            return !isEmpty() && to.isAfter(record.end());
-        });
+            return !isEmpty() && end.isAfter(record.end());
+        };
     }
 
     private void exclude(WalRecord.StorageChange change) {

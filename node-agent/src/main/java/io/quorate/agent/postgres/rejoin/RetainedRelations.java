@@ -18,12 +18,14 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -109,21 +111,38 @@ final class RetainedRelations {
         for (Excess file : files) {
             keepWhole(file.path().text(), item, file.isWholeFile());
         }
+        for (String name : databaseFiles(context.files().data(), files)) {
+            keepWhole(name, item, false);
+        }
+        sync();
+    }
+
+    /** Returns the other files that a database is unusable without, if catalogs are missing and so its whole directory may be. */
+    private static List<String> databaseFiles(Path root, List<Excess> files) throws IOException {
+        List<String> names = new ArrayList<>();
         for (String directory : files.stream()
                 .filter(file ->
                         file.isWholeFile() && RelationFile.of(file.path()).isCreatedByInitdb())
                 .map(file -> file.path().directory())
                 .distinct()
                 .toList()) {
-            // Catalogs are missing, so the whole directory may be. It is unusable without these files.
-            try (DirectoryStream<Path> others = Files.newDirectoryStream(
-                    context.files().data().resolve(directory), "{PG_VERSION,pg_filenode.map,*_init}")) {
-                for (Path other : others) {
-                    keepWhole(directory + "/" + other.getFileName(), item, false);
-                }
+            try (DirectoryStream<Path> others =
+                    Files.newDirectoryStream(root.resolve(directory), "{PG_VERSION,pg_filenode.map,*_init}")) {
+                others.forEach(other -> names.add(directory + "/" + other.getFileName()));
             }
         }
-        sync();
+        return names;
+    }
+
+    /** Returns the copies under the quota that belong to the suspects. */
+    private List<Path> expiringCopies(List<Suspect> suspects) throws IOException {
+        List<Excess> files =
+                suspects.stream().map(Suspect::file).filter(this::hasExpiring).toList();
+        Path root = expiring.resolve(RELATIONS);
+        return Stream.concat(
+                        files.stream().map(this::expiringPath),
+                        databaseFiles(root, files).stream().map(root::resolve))
+                .toList();
     }
 
     /** Moves data that was retained under the quota to the item with the data that the source has lost. */
@@ -132,10 +151,9 @@ final class RetainedRelations {
             return;
         }
         Path item = report(lost);
-        for (Suspect suspect : lost) {
-            Path from = expiringPath(suspect.file());
+        for (Path from : expiringCopies(lost)) {
             Path to = item.resolve(expiring.relativize(from));
-            if (Files.exists(from) && Files.notExists(to)) {
+            if (Files.notExists(to)) {
                 context.writer().makeDirectory(to.resolveSibling(""));
                 context.writer().rename(from, to);
             }
@@ -184,8 +202,8 @@ final class RetainedRelations {
     }
 
     void deleteExpiring(List<Suspect> removed) throws IOException {
-        for (Suspect suspect : removed) {
-            Files.deleteIfExists(expiringPath(suspect.file()));
+        for (Path copy : expiringCopies(removed)) {
+            Files.deleteIfExists(copy);
         }
     }
 
@@ -216,6 +234,9 @@ final class RetainedRelations {
             if (bytes <= budget && keep(file.path().text(), expiringPath(file), file.from(), file.isWholeFile())) {
                 budget -= bytes;
             }
+        }
+        for (String name : databaseFiles(context.files().data(), files)) {
+            boolean unused = keep(name, expiring.resolve(RELATIONS).resolve(name), 0, false);
         }
         sync();
     }

@@ -7,6 +7,8 @@ import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.format.ControlData;
 import io.quorate.agent.postgres.format.HeapFiles;
+import io.quorate.agent.postgres.format.WalReader;
+import io.quorate.agent.postgres.health.RelationUse;
 import io.quorate.agent.postgres.rejoin.RelationNames.RelationFile;
 import io.quorate.agent.postgres.rejoin.RetainedRelations.Excess;
 import io.quorate.agent.postgres.rejoin.SourceAgent.Question;
@@ -15,6 +17,7 @@ import io.quorate.agent.postgres.rejoin.UndecidedRelations.Rewind;
 import io.quorate.agent.postgres.rewind.CloneRequired;
 import io.quorate.agent.postgres.rewind.RewindState;
 import io.quorate.agent.postgres.rewind.SavedFiles;
+import io.quorate.agent.postgres.rewind.SourcePages;
 import io.quorate.agent.postgres.rewind.SourceWal;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.consensus.model.Lsn;
@@ -27,10 +30,12 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -50,6 +55,7 @@ final class RewindComparison {
     private final ServerContext context;
     private final NodeId source;
     private final ServerSession session;
+    private final UndecidedRelations undecidedRelations;
     private final RewindState state;
     private final Duration stallLimit;
     private final Path data;
@@ -59,19 +65,18 @@ final class RewindComparison {
     private final boolean isResumed;
 
     private final List<Excess> found = new ArrayList<>();
-    private SourceAgent sourceAgent;
 
     RewindComparison(
             ServerContext context,
             NodeId source,
             ServerSession session,
-            SourceAgent sourceAgent,
+            UndecidedRelations undecidedRelations,
             RewindState state,
             Duration stallLimit) {
         this.context = context;
         this.source = source;
         this.session = session;
-        this.sourceAgent = sourceAgent;
+        this.undecidedRelations = undecidedRelations;
         this.state = state;
         this.stallLimit = stallLimit;
         this.data = context.files().data();
@@ -142,12 +147,13 @@ final class RewindComparison {
                 discarded.add(explained.file());
             }
         }
-        List<Excess> expiring = new ArrayList<>(discarded);
-        if (!suspects.isEmpty()) {
-            expiring.addAll(retainUnlessRemoved(suspects, retained, control.systemIdentifier()));
+        List<Suspect> undecided = suspects.isEmpty() ? List.of() : retainUnlessRemoved(suspects, retained, control);
+        keepExpiring(discarded, retained);
+        if (!undecided.isEmpty()) {
+            Rewind rewind = new Rewind(source, control.systemIdentifier(), state.fork(), flushedEndOfSource());
+            undecidedRelations.add(retained.expiringItem(), rewind, undecided);
         }
-        keepExpiring(expiring, retained);
-        long omitted = expiring.stream()
+        long omitted = discarded.stream()
                 .filter(file -> !retained.hasExpiring(file))
                 .mapToLong(Excess::bytes)
                 .sum();
@@ -155,7 +161,7 @@ final class RewindComparison {
             LOG.atWarn()
                     .addKeyValue("operation", "rewind")
                     .log(
-                            "not retaining {} bytes of the relation data that the rewind removes, which exceed postgres.divergent_wal_quota or half of the free disk space",
+                            "not retaining {} bytes of the relation data of discarded transactions, which exceed postgres.divergent_wal_quota or half of the free disk space",
                             omitted);
         }
     }
@@ -163,8 +169,7 @@ final class RewindComparison {
     /** Excludes the files that no relation uses, and those that a discarded transaction has created or truncated. */
     private List<MissingData> withoutLocalCause(Collection<Suspect> suspects, ControlData control, RelationNames names)
             throws IOException, CloneRequired, InterruptedException {
-        RelationGaps gaps = new RelationGaps(
-                data, control, suspects.stream().map(Suspect::gap).toList());
+        RelationGaps gaps = new RelationGaps(data, control, Suspect.gaps(suspects));
         Lsn read = gaps.excludeChanged(
                 new DivergentWal(context).historyOf(state.end().timeline()), fork);
         if (!isResumed) {
@@ -179,48 +184,63 @@ final class RewindComparison {
     }
 
     /**
-     * Asks the source's catalogs first. They cannot show whether a shorter file was truncated, so its end is retained and
-     * the source reads its WAL after the rewind. The rewind waits for that only if the end cannot be retained, or if a
-     * database is closed or broken.
+     * Asks the source's catalogs. They cannot show whether a shorter file was truncated, so its end is retained, and the
+     * source reads its WAL while the rewind goes on.
      *
-     * @return the files for which there is no verdict
+     * @return the files that are retained under the quota until then
      */
-    private List<Excess> retainUnlessRemoved(List<Suspect> suspects, RetainedRelations retained, long system)
+    private List<Suspect> retainUnlessRemoved(List<Suspect> suspects, RetainedRelations retained, ControlData control)
             throws IOException, SQLException, OperationFailed, InterruptedException {
-        List<MissingData> gaps = suspects.stream().map(Suspect::gap).toList();
-        Function<Verdict, List<Suspect>> byCatalog = ask(suspects, new Question(system, gaps, fork, Optional.empty()));
-        List<Suspect> inUse = byCatalog.apply(Verdict.NOT_REMOVED);
-        retained.keepMissing(inUse.stream().filter(Suspect::lacksFirstSegment).toList());
-
-        List<Suspect> shorter =
-                inUse.stream().filter(suspect -> !suspect.lacksFirstSegment()).toList();
-        keepExpiring(shorter.stream().map(Suspect::file).toList(), retained);
-        List<Suspect> later = new ArrayList<>();
-        List<Suspect> now = new ArrayList<>(byCatalog.apply(Verdict.UNKNOWN));
-        shorter.forEach(suspect -> (retained.hasExpiring(suspect.file()) ? later : now).add(suspect));
-        if (later.isEmpty() && now.isEmpty()) {
+        Question question = new Question(control.systemIdentifier(), Suspect.gaps(suspects), fork, Optional.empty());
+        Optional<Map<RelationPath, Verdict>> answer =
+                undecidedRelations.sourceAgent().verdicts(source, question);
+        Function<Verdict, List<Suspect>> byCatalog = Suspect.byVerdict(suspects, answer.orElse(Map.of()));
+        List<Suspect> lost = new ArrayList<>();
+        List<Suspect> open = new ArrayList<>(byCatalog.apply(Verdict.UNKNOWN));
+        byCatalog.apply(Verdict.NOT_REMOVED).forEach(inUse -> (inUse.lacksFirstSegment() ? lost : open).add(inUse));
+        retained.keepMissing(lost);
+        if (open.isEmpty()) {
             return List.of();
         }
 
-        Rewind rewind = new Rewind(source, system, state.fork(), flushedEndOfSource());
-        Function<Verdict, List<Suspect>> byWal = ask(now, rewind.about(now));
-        retained.keepMissing(byWal.apply(Verdict.NOT_REMOVED));
-        List<Suspect> unknown = byWal.apply(Verdict.UNKNOWN);
-        later.addAll(unknown);
-        if (!later.isEmpty()) {
-            UndecidedRelations.store(context, retained.expiringItem(), rewind, later);
+        SourceWal wal = new SourceWal(context, session);
+        boolean canDecideLater = !wal.hasRemoved(wal.segmentOf(fork));
+        if (canDecideLater) {
+            keepExpiring(open.stream().map(Suspect::file).toList(), retained);
         }
-        return unknown.stream().map(Suspect::file).toList();
+        List<Suspect> later = new ArrayList<>();
+        List<Suspect> now = new ArrayList<>();
+        open.forEach(suspect -> (canDecideLater && retained.hasExpiring(suspect.file()) ? later : now).add(suspect));
+        if (!now.isEmpty()) {
+            retained.keepMissing(unexplainedByWal(now, control));
+        }
+        return later;
     }
 
-    /** Asks the source's agent, but does not wait for it again once it has failed to answer. */
-    private Function<Verdict, List<Suspect>> ask(List<Suspect> suspects, Question question)
-            throws InterruptedException {
-        Optional<Map<RelationPath, Verdict>> verdicts = sourceAgent.verdicts(source, question);
-        if (verdicts.isEmpty()) {
-            sourceAgent = SourceAgent.NONE;
+    /**
+     * Reads the source's WAL on this node, which is slow. It is needed only for data that does not fit under the quota, or if
+     * only the archive has the WAL.
+     */
+    private List<Suspect> unexplainedByWal(List<Suspect> suspects, ControlData control)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        Set<Long> beingRemoved = RelationUse.databasesBeingRemoved(session);
+        List<Suspect> open = suspects.stream()
+                .filter(suspect -> !beingRemoved.contains(suspect.file().path().database()))
+                .toList();
+        RelationGaps gaps = new RelationGaps(data, control, Suspect.gaps(open));
+        Lsn end = flushedEndOfSource().lsn();
+        try (SourcePages pages = new SourcePages(new SourceWal(context, session))) {
+            Lsn read = WalReader.scan(pages, control.walSegmentBytes(), fork, gaps.excludingChangedUntil(end));
+            if (!gaps.isEmpty() && end.isAfter(read)) {
+                throw new OperationFailed(
+                        "could not read the WAL of " + source + " at " + read + " to determine why it lacks data of "
+                                + gaps.remaining().get(0).path());
+            }
         }
-        return Suspect.byVerdict(suspects, verdicts.orElse(Map.of()));
+        Set<MissingData> unexplained = new HashSet<>(gaps.remaining());
+        return open.stream()
+                .filter(suspect -> unexplained.contains(suspect.gap()))
+                .toList();
     }
 
     private WalPosition flushedEndOfSource() throws SQLException, OperationFailed, InterruptedException {

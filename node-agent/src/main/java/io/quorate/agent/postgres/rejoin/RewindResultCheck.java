@@ -5,6 +5,7 @@ import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.format.BackupLabel;
 import io.quorate.agent.postgres.health.RelationUse;
 import io.quorate.agent.postgres.rejoin.PrimaryFiles.Gap;
 import io.quorate.agent.postgres.rewind.CloneRequired;
@@ -16,6 +17,8 @@ import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -66,9 +69,16 @@ final class RewindResultCheck {
                     context.files().data(),
                     Integer.parseInt(local.text("SHOW block_size")),
                     common,
-                    restartpoint.isAfter(common) ? common : restartpoint);
+                    restartpoint.isAfter(common) ? common : restartpoint,
+                    recoveryStart());
             files.compare(gaps -> requireNone(gaps, files, local));
         }
+    }
+
+    /** Returns when pg_rewind wrote the label, which PostgreSQL renames at the start of the recovery. */
+    private FileTime recoveryStart() throws IOException {
+        Path label = context.files().data().resolve(BackupLabel.NAME + ".old");
+        return Files.exists(label) ? Files.getLastModifiedTime(label) : FileTime.fromMillis(0);
     }
 
     private void requireNone(List<Gap> suspected, PrimaryFiles files, ServerSession local)

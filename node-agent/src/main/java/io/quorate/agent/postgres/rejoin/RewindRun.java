@@ -63,7 +63,7 @@ public final class RewindRun {
 
     private final ServerContext context;
     private final Upstream upstream;
-    private final SourceAgent sourceAgent;
+    private final UndecidedRelations undecidedRelations;
     private final Duration stallLimit;
     private final SavedFiles saved;
     private final StepTimes times = new StepTimes(System::nanoTime, "checks");
@@ -73,9 +73,10 @@ public final class RewindRun {
      *
      * @param stallLimit how long any step may go without progress
      */
-    public RewindRun(ServerContext context, Upstream upstream, SourceAgent sourceAgent, Duration stallLimit) {
+    public RewindRun(
+            ServerContext context, Upstream upstream, UndecidedRelations undecidedRelations, Duration stallLimit) {
         this.context = context;
-        this.sourceAgent = sourceAgent;
+        this.undecidedRelations = undecidedRelations;
         this.upstream = upstream;
         this.stallLimit = stallLimit;
         this.saved = new SavedFiles(context);
@@ -392,7 +393,7 @@ public final class RewindRun {
                 saved.save(source, localHistory, from, end.lsn());
                 times.begin("saving relation data");
                 note.show("saving the relation data that " + upstream.node() + " does not have");
-                new RewindComparison(context, upstream.node(), session, sourceAgent, state.get(), stallLimit)
+                new RewindComparison(context, upstream.node(), session, undecidedRelations, state.get(), stallLimit)
                         .run(saved, control, names);
                 // The copies may have used the space.
                 RewindSpaceCheck.require(context, session);

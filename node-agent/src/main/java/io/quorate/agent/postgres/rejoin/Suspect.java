@@ -4,6 +4,7 @@ import io.quorate.agent.observation.MissingData;
 import io.quorate.agent.observation.RelationPath;
 import io.quorate.agent.postgres.rejoin.RetainedRelations.Excess;
 import io.quorate.agent.postgres.rejoin.SourceAgent.Verdict;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -26,6 +27,10 @@ record Suspect(MissingData gap, Excess file, String name) {
                         ? " is missing"
                         : " has " + file.sourceBytes() + " of " + file.localBytes() + " bytes")
                 + " on " + gap.node();
+    }
+
+    static List<MissingData> gaps(Collection<Suspect> suspects) {
+        return suspects.stream().map(Suspect::gap).toList();
     }
 
     /** Returns a function that selects the suspects with a verdict. A suspect without one counts as unknown. */

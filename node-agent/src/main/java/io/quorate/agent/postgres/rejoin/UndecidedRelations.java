@@ -31,7 +31,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides, after a rewind, about the relation data that it has retained without knowing why the source lacks it. The
+ * Decides, in the background, about the relation data that a rewind has retained without knowing why the source lacks it. The
  * source's agent reads its WAL for that. Data that a command has removed is deleted, and lost data is reported. The open
  * questions are stored with the data, so they outlast a restart of the agent.
  */
@@ -47,6 +47,7 @@ public final class UndecidedRelations {
 
     private final ServerContext context;
     private volatile SourceAgent sourceAgent = SourceAgent.NONE;
+    private volatile Runnable onQuestion = () -> {};
 
     public UndecidedRelations(ServerContext context) {
         this.context = context;
@@ -57,7 +58,12 @@ public final class UndecidedRelations {
         sourceAgent = agents;
     }
 
-    public SourceAgent sourceAgent() {
+    /** Sets what makes {@link #decide} run soon. The source keeps the WAL only until this node streams. */
+    public void onQuestion(Runnable listener) {
+        onQuestion = listener;
+    }
+
+    SourceAgent sourceAgent() {
         return sourceAgent;
     }
 
@@ -68,12 +74,12 @@ public final class UndecidedRelations {
      */
     record Rewind(NodeId source, long system, WalPosition fork, WalPosition walEnd) {
         Question about(List<Suspect> suspects) {
-            return new Question(system, suspects.stream().map(Suspect::gap).toList(), fork.lsn(), Optional.of(walEnd));
+            return new Question(system, Suspect.gaps(suspects), fork.lsn(), Optional.of(walEnd));
         }
     }
 
     /** Durably lists the suspects in the item that holds their data. */
-    static void store(ServerContext context, Path item, Rewind rewind, List<Suspect> suspects) throws IOException {
+    void add(Path item, Rewind rewind, List<Suspect> suspects) throws IOException {
         String lines = suspects.stream()
                 .map(suspect -> Stream.of(
                                 rewind.source(),
@@ -90,15 +96,12 @@ public final class UndecidedRelations {
                         .map(String::valueOf)
                         .collect(Collectors.joining(" ", "", "\n")))
                 .collect(Collectors.joining());
-        context.writer().makeDirectory(item);
         context.writer().write(item.resolve(PREFIX + UUID.randomUUID() + ".txt"), lines);
+        onQuestion.run();
     }
 
     /** Asks the open questions. Returns false if some remain. */
     public boolean decide() throws IOException, InterruptedException {
-        if (context.rejoin().isUnderWay()) {
-            return false;
-        }
         boolean isComplete = true;
         for (RetainedRejoinData.RetainedCopy item :
                 RetainedRejoinData.of(context).copies()) {
@@ -119,7 +122,8 @@ public final class UndecidedRelations {
             Optional<Map<RelationPath, Verdict>> verdicts =
                     sourceAgent.verdicts(rewind.source(), rewind.about(suspects));
             Instant lastRetry = Files.getLastModifiedTime(list).toInstant().plus(RETRY_TIME);
-            if (verdicts.isEmpty() && Instant.now().isBefore(lastRetry)) {
+            boolean mayRetry = context.rejoin().isUnderWay() || Instant.now().isBefore(lastRetry);
+            if (verdicts.isEmpty() && mayRetry) {
                 return false;
             }
             apply(rewind, Suspect.byVerdict(suspects, verdicts.orElse(Map.of())));

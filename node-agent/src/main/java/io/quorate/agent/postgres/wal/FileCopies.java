@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Finds the WAL records whose replay would damage a database.
@@ -63,19 +64,21 @@ public final class FileCopies {
         }
     }
 
-    /** Examines the next record. Returns false if no later record can change the result. */
+    /** Examines the next record. Returns false once recovery is consistent, because later records do not matter. */
     public boolean read(WalRecord record) {
         if (consistentAt.isAfter(record.start())) {
             record.changedDirectory().ifPresent(this::changed);
             record.storageChanges().forEach(change -> changed(change.directory()));
             record.directoryCopy().ifPresent(directories -> copied(new Copy(record.start(), directories)));
+            record.removedDirectories().forEach(this::removed);
         }
-        // Replay removes a directory without advancing the minimum recovery point, so a removal counts at any position.
-        for (DatabaseDirectory removed : record.removedDirectories()) {
-            changed(removed);
-            byDestination.remove(removed);
-        }
-        return consistentAt.isAfter(record.end()) || !byDestination.isEmpty();
+        return consistentAt.isAfter(record.end());
+    }
+
+    /** Notes that a directory no longer exists. */
+    public void removed(DatabaseDirectory directory) {
+        changed(directory);
+        byDestination.remove(directory);
     }
 
     private void copied(Copy copy) {
@@ -106,9 +109,15 @@ public final class FileCopies {
         }
     }
 
-    /** Returns whether the records so far have copied a directory that still exists. */
-    public boolean hasCopies() {
-        return !byDestination.isEmpty();
+    /** Returns true unless the records so far have made a copy that still exists. */
+    public boolean isEmpty() {
+        return byDestination.isEmpty();
+    }
+
+    /** Returns the directories whose removal would change the result. */
+    public List<DatabaseDirectory> directories() {
+        return Stream.concat(bySource.keySet().stream(), byDestination.keySet().stream())
+                .toList();
     }
 
     /** Describes a database that the replay of the records so far would damage, if there is one. */

@@ -52,7 +52,7 @@ class DataIncarnationTest {
     @Test
     void damage_begins_an_incarnation_whose_mark_lasts_until_it_is_accepted() throws IOException, InterruptedException {
         String before = incarnation.read().orElseThrow();
-        incarnation.renewAsDamaged("a test");
+        incarnation.renewAsDamaged();
         DataIncarnation restarted = ofRestartedAgent();
         String damaged = restarted.read().orElseThrow();
         assertThat(damaged).isNotEqualTo(before);

@@ -159,9 +159,13 @@ class DamagedRejoinIT {
     void without_an_answer_missing_files_stay_under_the_quota_until_the_agent_of_the_source_answers() throws Exception {
         String dropped = table("dropped");
         String lost = table("lost");
+        a.execute("CREATE DATABASE gone");
+        String database = "base/"
+                + a.query("SELECT oid FROM pg_database WHERE datname = 'gone'").get(0);
         servers.makeStandby(b, a);
         checkpoint();
         Files.delete(b.dataFile(lost));
+        FileTree.remove(b.dataFile(database));
         failOver("CREATE TABLE unsent ()");
         b.execute("DROP TABLE dropped");
         a.server().undecidedRelations().askThrough(SourceAgent.NONE);
@@ -177,8 +181,9 @@ class DamagedRejoinIT {
         assertThat(a.restartAgent().undecidedRelations().decide()).isTrue();
 
         assertThat(relations.resolve(dropped)).doesNotExist();
-        assertThat(retained().missingOnSource().get(0).resolve("relations/" + lost))
-                .isNotEmptyFile();
+        Path missing = retained().missingOnSource().get(0).resolve("relations");
+        assertThat(List.of(lost, database + "/1259", database + "/pg_filenode.map", database + "/PG_VERSION"))
+                .allSatisfy(name -> assertThat(missing.resolve(name)).isNotEmptyFile());
         assertThat(problems()).contains(ProblemCode.RELATION_DATA_MISSING);
     }
 
@@ -199,6 +204,8 @@ class DamagedRejoinIT {
         assertThat(problems()).contains(ProblemCode.RELATION_DATA_MISSING);
 
         b.execute("DROP TABLE large");
+        // Without an answer, the rewind must find the removal in the WAL itself.
+        a.server().undecidedRelations().askThrough(SourceAgent.NONE);
         a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
     }
 

@@ -23,6 +23,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that no node counts as intact after it has replayed the copy of a database onto newer files. */
 @Tag("slow")
@@ -140,15 +142,38 @@ class FileCopyRejoinIT {
 
         a.execute("SELECT pg_switch_wal()");
         a.execute(MOVE);
+        Optional<String> incarnation = b.incarnation();
         crashAndStartStandby();
 
         assertThatThrownBy(() -> b.queryIn("shop", "TABLE t")).hasMessageContaining("not a valid data directory");
-        assertThat(b.server().context().incarnation().damagedId()).isPresent().isEqualTo(b.incarnation());
+        assertThat(b.server().context().incarnation().damagedId()).isPresent().isEqualTo(incarnation);
         assertThat(new KnownDamage(b.server().context()).issues().get(0).detail())
                 .contains("ALTER DATABASE SET TABLESPACE at ");
         pair.servers.makeStandby(b, a);
         assertThat(new KnownDamage(b.server().context()).issues()).isEmpty();
         pair.assertSameData(b, a);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_drop_that_a_crashed_standby_has_not_replayed_neither_hides_nor_causes_damage(boolean isTemplateChanged) {
+        if (isTemplateChanged) {
+            copyAndChangeTemplate(a);
+        } else {
+            a.execute("CREATE DATABASE copy TEMPLATE shop" + pair.fileCopy());
+        }
+        pair.awaitReplay(b, a);
+        b.execute("SELECT pg_wal_replay_pause()");
+        a.execute("CREATE TABLE unreplayed ()");
+        a.execute("DROP DATABASE " + (isTemplateChanged ? "copy" : "shop"));
+        String received = "SELECT 1 WHERE pg_last_wal_receive_lsn() >= '"
+                + a.query("SELECT pg_current_wal_flush_lsn()").get(0) + "'";
+        pair.servers.await(() -> !b.query(received).isEmpty(), () -> "the standby has received the drop");
+        assertThat(b.server().kill(LIMIT)).isTrue();
+
+        b.done(b.server().startFenced(LIMIT));
+
+        assertThat(b.server().context().incarnation().damagedId().isPresent()).isEqualTo(isTemplateChanged);
     }
 
     private void crashAndStartStandby() {

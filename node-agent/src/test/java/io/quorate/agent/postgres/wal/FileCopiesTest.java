@@ -61,8 +61,8 @@ class FileCopiesTest {
         assertThat(damage(FileCopies.forCrashRecovery(new Lsn(1)))).isEmpty();
 
         drop(2);
-        assertThat(damage(FileCopies.forCrashRecovery(new Lsn(1)))).isPresent();
-        assertThat(damage(FileCopies.forCrashRecovery(new Lsn(0)))).isEmpty();
+        assertThat(damage(FileCopies.forCrashRecovery(new Lsn(1)))).isEmpty();
+        assertThat(damage(FileCopies.forCrashRecovery(new Lsn(2)))).isPresent();
     }
 
     private void create(int database, int template) {
