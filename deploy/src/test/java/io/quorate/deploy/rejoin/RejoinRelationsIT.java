@@ -21,6 +21,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -130,7 +131,8 @@ class RejoinRelationsIT {
         List.of("CHECKPOINT", "CREATE TABLE later AS SELECT 1").forEach(cluster::queryPrimary);
         awaitRows(next, "later", "1");
         cluster.succeed("psql", next, "-c", "CHECKPOINT");
-        Path shortened = cluster.data(next).resolve(files.get("shortened"));
+        String lost = Objects.requireNonNull(files.get("shortened"));
+        Path shortened = cluster.data(next).resolve(lost);
         Files.write(shortened, Arrays.copyOf(Files.readAllBytes(shortened), 8192));
         cluster.crashWithUnsentWal(old);
         List.of("DROP TABLE dropped", "DELETE FROM vacuumed WHERE id > 10", "VACUUM vacuumed")
@@ -138,7 +140,7 @@ class RejoinRelationsIT {
 
         cluster.start(old);
 
-        cluster.await("the alarm", STEP, each -> each.hasProblem("relation_data_missing", files.get("shortened")));
+        cluster.await("the alarm", STEP, each -> each.hasProblem("relation_data_missing", lost));
         Path retained = cluster.node(old).resolve("state/postgres/divergent");
         cluster.awaitThat("only the lost data is retained", STEP, () -> {
             try (Stream<Path> tree = Files.walk(retained)) {
@@ -146,7 +148,7 @@ class RejoinRelationsIT {
                         .filter(path -> files.values().stream().anyMatch(path::contains))
                         .toList();
                 return paths.size() == 1
-                        && paths.get(0).matches(".*-missing-.*" + files.get("shortened") + ".from-8192");
+                        && paths.get(0).matches(".*-missing-.*" + lost + ".from-8192");
             } catch (IOException | UncheckedIOException justMoved) {
                 return false;
             }
