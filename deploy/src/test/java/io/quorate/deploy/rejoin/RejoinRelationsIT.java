@@ -147,8 +147,7 @@ class RejoinRelationsIT {
                 List<String> paths = tree.map(Path::toString)
                         .filter(path -> files.values().stream().anyMatch(path::contains))
                         .toList();
-                return paths.size() == 1
-                        && paths.get(0).matches(".*-missing-.*" + lost + ".from-8192");
+                return paths.size() == 1 && paths.get(0).matches(".*-missing-.*" + lost + ".from-8192");
             } catch (IOException | UncheckedIOException justMoved) {
                 return false;
             }
