@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.stub.StreamObserver;
-import io.quorate.agent.api.ApiServer;
+import io.quorate.agent.api.grpc.ApiServer;
+import io.quorate.agent.network.transport.AgentTransport;
 import io.quorate.agent.pki.Caller;
 import io.quorate.agent.pki.Caller.Role;
 import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.ClientCertificateFile;
 import io.quorate.agent.pki.NodeIdentity;
-import io.quorate.agent.transport.AgentTransport;
 import io.quorate.client.Access;
 import io.quorate.client.ClusterClient;
 import io.quorate.client.Endpoint;

@@ -1,9 +1,9 @@
 package io.quorate.agent;
 
-import io.quorate.agent.cli.AgentCli;
-import io.quorate.agent.cli.AgentLauncher;
-import io.quorate.agent.cli.DataDirectoryOperations;
-import io.quorate.agent.node.LocalDataDirectories;
+import io.quorate.agent.app.cli.AgentCli;
+import io.quorate.agent.app.cli.AgentLauncher;
+import io.quorate.agent.app.cli.DataDirectoryOperations;
+import io.quorate.agent.app.node.LocalDataDirectories;
 import io.quorate.agent.service.ShippedLibraries;
 import io.quorate.agent.service.SystemdNotifier;
 import java.io.PrintWriter;

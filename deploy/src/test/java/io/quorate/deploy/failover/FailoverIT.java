@@ -2,7 +2,7 @@ package io.quorate.deploy.failover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.decision.NodeFactsReader;
+import io.quorate.agent.core.decision.NodeFactsReader;
 import io.quorate.deploy.harness.AgentLog;
 import io.quorate.deploy.harness.ClusterStatus;
 import io.quorate.deploy.harness.FaultMeasurement;

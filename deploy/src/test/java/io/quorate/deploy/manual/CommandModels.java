@@ -1,8 +1,8 @@
 package io.quorate.deploy.manual;
 
-import io.quorate.agent.cli.AgentCli;
-import io.quorate.agent.cli.AgentLauncher;
-import io.quorate.agent.cli.DataDirectoryOperations;
+import io.quorate.agent.app.cli.AgentCli;
+import io.quorate.agent.app.cli.AgentLauncher;
+import io.quorate.agent.app.cli.DataDirectoryOperations;
 import io.quorate.client.cli.ClusterctlMain;
 import java.io.PrintWriter;
 import java.io.Writer;

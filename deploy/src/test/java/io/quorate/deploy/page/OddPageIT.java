@@ -5,7 +5,7 @@ import static io.quorate.consensus.model.ClusterStates.NODE_C;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.quorate.agent.rpc.ListenException;
+import io.quorate.agent.network.rpc.ListenException;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.LoggedDecision;
 import io.quorate.consensus.model.NodeId;

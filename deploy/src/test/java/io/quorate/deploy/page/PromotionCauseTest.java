@@ -6,11 +6,11 @@ import static io.quorate.consensus.model.ClusterStates.NODE_C;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.quorate.agent.decision.ClusterAction;
-import io.quorate.agent.decision.ClusterRules;
-import io.quorate.agent.events.LostWalEvents;
-import io.quorate.agent.observation.CoordinatorView;
-import io.quorate.agent.observation.DetectorResult;
+import io.quorate.agent.core.decision.ClusterAction;
+import io.quorate.agent.core.decision.ClusterRules;
+import io.quorate.agent.core.events.LostWalEvents;
+import io.quorate.agent.core.observation.CoordinatorView;
+import io.quorate.agent.core.observation.DetectorResult;
 import io.quorate.client.output.Style;
 import io.quorate.client.status.HistoryText;
 import io.quorate.client.status.StatusTable;

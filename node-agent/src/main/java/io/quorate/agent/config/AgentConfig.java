@@ -1,14 +1,14 @@
 package io.quorate.agent.config;
 
-import io.quorate.agent.observation.CrashPolicy;
+import io.quorate.agent.core.observation.CrashPolicy;
+import io.quorate.agent.core.server.InitdbConfig;
+import io.quorate.agent.core.server.LocalClients;
+import io.quorate.agent.core.server.ReservedSpace;
+import io.quorate.agent.core.server.ResponseTimeouts;
+import io.quorate.agent.core.server.ServerConfig;
+import io.quorate.agent.core.server.ServerLogConfig;
 import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.NodeIdentity;
-import io.quorate.agent.postgres.InitdbConfig;
-import io.quorate.agent.postgres.LocalClients;
-import io.quorate.agent.postgres.ReservedSpace;
-import io.quorate.agent.postgres.ResponseTimeouts;
-import io.quorate.agent.postgres.ServerConfig;
-import io.quorate.agent.postgres.ServerLogConfig;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;

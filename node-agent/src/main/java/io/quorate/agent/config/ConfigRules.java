@@ -1,8 +1,8 @@
 package io.quorate.agent.config;
 
 import io.quorate.agent.config.AgentConfig.Directories;
+import io.quorate.agent.core.server.ServerLogConfig;
 import io.quorate.agent.pki.CertificateAuthority;
-import io.quorate.agent.postgres.ServerLogConfig;
 import io.quorate.common.Quantities;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.Durability;

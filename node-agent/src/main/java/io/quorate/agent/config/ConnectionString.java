@@ -1,6 +1,6 @@
 package io.quorate.agent.config;
 
-import io.quorate.agent.backup.model.BackupPlan;
+import io.quorate.agent.postgres.backup.BackupPlan;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.consensus.model.Source;
 import io.quorate.consensus.model.SourceLogin;

@@ -1,8 +1,8 @@
 package io.quorate.agent.config;
 
-import io.quorate.agent.backup.model.BackupPlan;
-import io.quorate.agent.observation.CrashPolicy;
-import io.quorate.agent.postgres.ServerLogConfig;
+import io.quorate.agent.core.observation.CrashPolicy;
+import io.quorate.agent.core.server.ServerLogConfig;
+import io.quorate.agent.postgres.backup.BackupPlan;
 import io.quorate.common.CloneOptions;
 import io.quorate.common.Durations;
 import io.quorate.common.Quantities;

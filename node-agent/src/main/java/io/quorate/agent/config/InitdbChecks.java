@@ -1,8 +1,8 @@
 package io.quorate.agent.config;
 
+import io.quorate.agent.core.server.InitdbConfig;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
-import io.quorate.agent.postgres.InitdbConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

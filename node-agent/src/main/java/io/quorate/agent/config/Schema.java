@@ -1,8 +1,8 @@
 package io.quorate.agent.config;
 
-import io.quorate.agent.observation.CrashPolicy;
-import io.quorate.agent.postgres.InitdbConfig;
-import io.quorate.agent.postgres.ResponseTimeouts;
+import io.quorate.agent.core.observation.CrashPolicy;
+import io.quorate.agent.core.server.InitdbConfig;
+import io.quorate.agent.core.server.ResponseTimeouts;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.LeaseArithmetic;

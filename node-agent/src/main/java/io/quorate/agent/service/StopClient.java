@@ -1,6 +1,6 @@
 package io.quorate.agent.service;
 
-import io.quorate.agent.observation.StopLimit;
+import io.quorate.agent.core.observation.StopLimit;
 import io.quorate.agent.postgres.datadir.Deadline;
 import java.io.IOException;
 import java.net.SocketTimeoutException;

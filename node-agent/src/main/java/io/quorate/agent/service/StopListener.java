@@ -1,6 +1,6 @@
 package io.quorate.agent.service;
 
-import io.quorate.agent.observation.StopLimit;
+import io.quorate.agent.core.observation.StopLimit;
 import io.quorate.agent.os.DaemonThreads;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;

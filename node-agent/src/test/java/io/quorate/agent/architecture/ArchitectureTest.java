@@ -23,6 +23,7 @@ import io.quorate.consensus.architecture.Purity;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.sql.ResultSet;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -31,92 +32,62 @@ import java.util.stream.Collectors;
 
 @AnalyzeClasses(packages = "io.quorate.agent", importOptions = DoNotIncludeTests.class)
 class ArchitectureTest {
-    /** All packages, lowest first. */
-    private static final List<String> PACKAGES = List.of(
-            "io.quorate.agent.os",
-            "io.quorate.agent.os.scheduling",
-            "io.quorate.agent.pki",
-            "io.quorate.agent.observation",
-            "io.quorate.agent.decision.sync",
-            "io.quorate.agent.decision",
-            "io.quorate.agent.decision.operator",
-            "io.quorate.agent.decision.source",
-            "io.quorate.agent.postgres.format",
-            "io.quorate.agent.disk",
-            "io.quorate.agent.fencing",
-            "io.quorate.agent.events",
-            "io.quorate.agent.postgres",
-            "io.quorate.agent.operations",
-            "io.quorate.agent.postgres.datadir",
-            "io.quorate.agent.postgres.session",
-            "io.quorate.agent.postgres.wal",
-            "io.quorate.agent.postgres.config",
-            "io.quorate.agent.postgres.health",
-            "io.quorate.agent.postgres.archive",
-            "io.quorate.agent.postgres.repair",
-            "io.quorate.agent.backup.schedule",
-            "io.quorate.agent.backup.model",
-            "io.quorate.agent.postgres.fetch",
-            "io.quorate.agent.postgres.rewind",
-            "io.quorate.agent.postgres.slots",
-            "io.quorate.agent.postgres.progress",
-            "io.quorate.agent.postgres.lifecycle",
-            "io.quorate.agent.postgres.catchup",
-            "io.quorate.agent.postgres.rejoin",
-            "io.quorate.agent.postgres.monitor",
-            "io.quorate.agent.upgrade.staging",
-            "io.quorate.agent.upgrade.standby",
-            "io.quorate.agent.postgres.local",
-            "io.quorate.agent.config",
-            "io.quorate.agent.transport",
-            "io.quorate.agent.peer",
-            "io.quorate.agent.recovery",
-            "io.quorate.agent.service",
-            "io.quorate.agent.loop.eager",
-            "io.quorate.agent.loop",
-            "io.quorate.agent.rpc",
-            "io.quorate.agent.backup.engine",
-            "io.quorate.agent.backup",
-            "io.quorate.agent.upgrade.model",
-            "io.quorate.agent.upgrade.check",
-            "io.quorate.agent.backup.restore",
-            "io.quorate.agent.upgrade",
-            "io.quorate.agent.settings",
-            "io.quorate.agent.reconcile",
-            "io.quorate.agent.health",
-            "io.quorate.agent.adoption",
-            "io.quorate.agent.adoption.importer",
-            "io.quorate.agent.support",
-            "io.quorate.agent.detach",
-            "io.quorate.agent.routing",
-            "io.quorate.agent.api",
-            "io.quorate.agent.schedule",
-            "io.quorate.agent.source",
-            "io.quorate.agent.access",
-            "io.quorate.agent.bootstrap",
-            "io.quorate.agent.http",
-            "io.quorate.agent.http.ui",
-            "io.quorate.agent.cli",
-            "io.quorate.agent.node",
-            "io.quorate.agent");
+    private static final String ROOT = "io.quorate.agent";
+
+    /**
+     * The directories, lowest first, each with its packages, lowest first. A dot stands for the directory itself. A package
+     * may use only those that come before it.
+     */
+    private static final String LAYOUT = """
+            os:       . scheduling
+            pki:      .
+            core:     . observation decision.sync decision decision.operator decision.standbycluster fencing events
+                      server operations loop.eager loop
+            postgres: . format datadir session wal config health archive repair backup.schedule backup fetch rewind slots
+                      progress lifecycle catchup rejoin monitor staging standbyupgrade local
+            config:   .
+            service:  .
+            network:  . transport peer rpc
+            feature:  . disk quorumrecovery backup.model backup.engine backup upgrade.model upgrade.check backup.restore
+                      upgrade settings reconcile health adoption adoption.importer support detach routing standbycluster
+                      certificates
+            api:      . grpc schedule http http.ui
+            app:      . bootstrap cli node
+            """;
 
     @ArchTest
     static void each_package_uses_only_those_listed_before_it(JavaClasses module) {
-        classes().should().resideInAnyPackage(PACKAGES.toArray(String[]::new)).check(module);
-        for (int i = 0; i < PACKAGES.size() - 1; i++) {
+        List<String> order = new ArrayList<>();
+        String directory = ROOT;
+        for (String word : LAYOUT.strip().split("\\s+", -1)) {
+            if (word.endsWith(":")) {
+                directory = ROOT + "." + word.replace(":", "");
+            } else {
+                order.add(word.equals(".") ? directory : directory + "." + word);
+            }
+        }
+        order.add(ROOT);
+        classes().should().resideInAnyPackage(order.toArray(String[]::new)).check(module);
+        for (int i = 0; i < order.size() - 1; i++) {
             noClasses()
                     .that()
-                    .resideInAPackage(PACKAGES.get(i))
+                    .resideInAPackage(order.get(i))
                     .should()
                     .dependOnClassesThat()
-                    .resideInAnyPackage(PACKAGES.subList(i + 1, PACKAGES.size()).toArray(String[]::new))
+                    .resideInAnyPackage(order.subList(i + 1, order.size()).toArray(String[]::new))
                     .check(module);
         }
     }
 
     @ArchTest
+    static final ArchRule the_core_uses_only_the_operating_system = noClasses()
+            .that(resideInAnyPackage("io.quorate.agent.core.."))
+            .should()
+            .dependOnClassesThat(resideInAnyPackage("io.quorate.agent.pki"));
+
+    @ArchTest
     static final ArchRule observation_and_decision_are_pure = Purity.pure(
-            List.of("io.quorate.agent.observation..", "io.quorate.agent.decision.."),
+            List.of("io.quorate.agent.core.observation..", "io.quorate.agent.core.decision.."),
             List.of(
                     "io.quorate.consensus.model..",
                     "io.quorate.consensus.command..",
@@ -132,7 +103,7 @@ class ArchitectureTest {
     /** The exempt classes read only the files of the kernel and of the guards. */
     @ArchTest
     static final ArchRule no_file_or_line_of_unlimited_size_is_read = noClasses()
-            .that(not(resideInAnyPackage("io.quorate.agent.os..", "io.quorate.agent.fencing")))
+            .that(not(resideInAnyPackage("io.quorate.agent.os..", "io.quorate.agent.core.fencing")))
             .and()
             .doNotHaveSimpleName("DiskWrites")
             .should()
@@ -160,67 +131,66 @@ class ArchitectureTest {
     static final ArchRule only_the_adapter_and_the_features_use_jdbc = noClasses()
             .that(not(resideInAnyPackage(
                     "io.quorate.agent.postgres..",
-                    "io.quorate.agent.adoption",
-                    "io.quorate.agent.backup..",
-                    "io.quorate.agent.detach",
-                    "io.quorate.agent.reconcile",
-                    "io.quorate.agent.settings",
-                    "io.quorate.agent.source",
-                    "io.quorate.agent.upgrade..")))
+                    "io.quorate.agent.feature.adoption",
+                    "io.quorate.agent.feature.backup..",
+                    "io.quorate.agent.feature.detach",
+                    "io.quorate.agent.feature.reconcile",
+                    "io.quorate.agent.feature.settings",
+                    "io.quorate.agent.feature.standbycluster",
+                    "io.quorate.agent.feature.upgrade..")))
             .should()
             .dependOnClassesThat(resideInAnyPackage("java.sql..", "javax.sql..", "org.postgresql.."));
 
     @ArchTest
-    static final ArchRule the_control_loop_uses_only_the_postgresql_port = noClasses()
+    static final ArchRule simulated_code_uses_only_the_postgresql_port = noClasses()
             .that(resideInAnyPackage(
-                    "io.quorate.agent.loop..",
-                    "io.quorate.agent.peer",
-                    "io.quorate.agent.fencing",
-                    "io.quorate.agent.transport",
-                    "io.quorate.agent.recovery"))
+                    "io.quorate.agent.network.peer",
+                    "io.quorate.agent.network.transport",
+                    "io.quorate.agent.feature.quorumrecovery"))
             .should()
-            .dependOnClassesThat(resideInAnyPackage("io.quorate.agent.postgres.*..", "io.quorate.agent.upgrade.."))
+            .dependOnClassesThat(resideInAnyPackage("io.quorate.agent.postgres..", "io.quorate.agent.feature.upgrade.."))
             .because("the simulation replaces everything behind the port");
 
     @ArchTest
     static final ArchRule only_packages_that_call_or_serve_other_programs_use_grpc = noClasses()
             .that(not(resideInAnyPackage(
                     "io.quorate.agent",
-                    "io.quorate.agent.access",
-                    "io.quorate.agent.api",
-                    "io.quorate.agent.backup",
-                    "io.quorate.agent.backup.restore",
-                    "io.quorate.agent.bootstrap",
-                    "io.quorate.agent.http.ui",
-                    "io.quorate.agent.node",
-                    "io.quorate.agent.peer",
-                    "io.quorate.agent.routing",
-                    "io.quorate.agent.rpc",
-                    "io.quorate.agent.schedule",
-                    "io.quorate.agent.settings",
-                    "io.quorate.agent.source",
-                    "io.quorate.agent.transport",
-                    "io.quorate.agent.upgrade")))
+                    "io.quorate.agent.feature.certificates",
+                    "io.quorate.agent.api.grpc",
+                    "io.quorate.agent.feature.backup",
+                    "io.quorate.agent.feature.backup.restore",
+                    "io.quorate.agent.app.bootstrap",
+                    "io.quorate.agent.api.http.ui",
+                    "io.quorate.agent.app.node",
+                    "io.quorate.agent.network.peer",
+                    "io.quorate.agent.feature.routing",
+                    "io.quorate.agent.network.rpc",
+                    "io.quorate.agent.api.schedule",
+                    "io.quorate.agent.feature.settings",
+                    "io.quorate.agent.feature.standbycluster",
+                    "io.quorate.agent.network.transport",
+                    "io.quorate.agent.feature.upgrade")))
             .should()
             .dependOnClassesThat(resideInAnyPackage("io.grpc..", "io.quorate.proto..", "com.google.protobuf.."));
 
     @ArchTest
     static final ArchRule http_cannot_change_anything = noClasses()
-            .that(resideInAnyPackage("io.quorate.agent.http.."))
+            .that(resideInAnyPackage("io.quorate.agent.api.http.."))
             .should()
             .dependOnClassesThat(resideInAnyPackage(
-                            "io.quorate.agent.adoption..",
-                            "io.quorate.agent.backup..",
-                            "io.quorate.agent.detach",
-                            "io.quorate.agent.fencing",
-                            "io.quorate.agent.loop..",
+                            "io.quorate.agent.feature.adoption..",
+                            "io.quorate.agent.feature.backup..",
+                            "io.quorate.agent.feature.detach",
+                            "io.quorate.agent.core.fencing",
+                            "io.quorate.agent.core.loop..",
                             "io.quorate.agent.os..",
-                            "io.quorate.agent.peer",
+                            "io.quorate.agent.network.peer",
+                            "io.quorate.agent.core.server",
                             "io.quorate.agent.postgres..",
-                            "io.quorate.agent.reconcile",
-                            "io.quorate.agent.recovery",
-                            "io.quorate.agent.settings",
-                            "io.quorate.agent.upgrade..")
+                            "io.quorate.agent.feature.reconcile",
+                            "io.quorate.agent.feature.quorumrecovery",
+                            "io.quorate.agent.feature.settings",
+                            "io.quorate.agent.feature.upgrade..")
                     .and(not(belongToAnyOf(
                             DaemonThreads.class,
                             Task.class,

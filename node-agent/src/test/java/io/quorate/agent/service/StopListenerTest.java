@@ -3,7 +3,7 @@ package io.quorate.agent.service;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.agent.observation.StopLimit;
+import io.quorate.agent.core.observation.StopLimit;
 import io.quorate.agent.service.StopClient.Outcome;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;

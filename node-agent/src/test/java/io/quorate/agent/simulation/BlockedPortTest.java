@@ -2,14 +2,14 @@ package io.quorate.agent.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.decision.PortEvidence;
-import io.quorate.agent.decision.operator.AnswerSource;
-import io.quorate.agent.decision.operator.Finding;
-import io.quorate.agent.decision.operator.Preflight;
-import io.quorate.agent.decision.operator.ProblemFinder;
-import io.quorate.agent.decision.operator.SwitchoverPreflight;
-import io.quorate.agent.observation.ClusterView;
-import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.core.decision.PortEvidence;
+import io.quorate.agent.core.decision.operator.AnswerSource;
+import io.quorate.agent.core.decision.operator.Finding;
+import io.quorate.agent.core.decision.operator.Preflight;
+import io.quorate.agent.core.decision.operator.ProblemFinder;
+import io.quorate.agent.core.decision.operator.SwitchoverPreflight;
+import io.quorate.agent.core.observation.ClusterView;
+import io.quorate.agent.core.observation.NodeStatus;
 import io.quorate.agent.simulation.Network.PortFilter;
 import io.quorate.common.ProblemCode;
 import io.quorate.consensus.command.ClusterCommand.PauseCluster;

@@ -1,6 +1,6 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.decision.sync.SynchronizedSlots;
+import io.quorate.agent.core.decision.sync.SynchronizedSlots;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.SyncSet;
 import java.util.Set;

@@ -1,8 +1,8 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.observation.DataDirectory;
-import io.quorate.agent.observation.FlushedWal;
-import io.quorate.agent.postgres.PromiseInMemory;
+import io.quorate.agent.core.observation.DataDirectory;
+import io.quorate.agent.core.observation.FlushedWal;
+import io.quorate.agent.core.server.PromiseInMemory;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.WalPosition;

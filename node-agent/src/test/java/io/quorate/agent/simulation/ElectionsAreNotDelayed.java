@@ -1,7 +1,7 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.observation.ElectionPromise;
-import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.core.observation.ElectionPromise;
+import io.quorate.agent.core.observation.NodeStatus;
 import io.quorate.consensus.command.ClusterCommand.GrantLease;
 import io.quorate.consensus.command.Evidence;
 import io.quorate.consensus.command.Promise;

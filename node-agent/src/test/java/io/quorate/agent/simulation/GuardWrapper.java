@@ -1,7 +1,7 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.fencing.LeaseGuard;
-import io.quorate.agent.observation.GuardView;
+import io.quorate.agent.core.fencing.LeaseGuard;
+import io.quorate.agent.core.observation.GuardView;
 import java.time.Duration;
 import java.util.Optional;
 

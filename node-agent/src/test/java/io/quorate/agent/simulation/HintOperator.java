@@ -1,14 +1,14 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.decision.operator.AnswerSource;
-import io.quorate.agent.decision.operator.FailoverPreflight;
-import io.quorate.agent.decision.operator.Finding;
-import io.quorate.agent.decision.operator.Preflight;
-import io.quorate.agent.decision.operator.ProblemFinder;
-import io.quorate.agent.decision.operator.ReinitPreflight;
-import io.quorate.agent.observation.ClusterView;
-import io.quorate.agent.observation.NodeStatus;
-import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.core.decision.operator.AnswerSource;
+import io.quorate.agent.core.decision.operator.FailoverPreflight;
+import io.quorate.agent.core.decision.operator.Finding;
+import io.quorate.agent.core.decision.operator.Preflight;
+import io.quorate.agent.core.decision.operator.ProblemFinder;
+import io.quorate.agent.core.decision.operator.ReinitPreflight;
+import io.quorate.agent.core.observation.ClusterView;
+import io.quorate.agent.core.observation.NodeStatus;
+import io.quorate.agent.core.observation.SeenStatus;
 import io.quorate.consensus.command.ClusterCommand.BeginSwitchover;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Switchover;

@@ -1,6 +1,6 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.core.observation.NodeStatus;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;

@@ -1,6 +1,6 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.core.observation.ServerProcess;
 
 /**
  * A loop that starts one host's PostgreSQL by hand. Each postmaster reads its configuration, and with it the start

@@ -1,6 +1,6 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.observation.DataDirectory;
+import io.quorate.agent.core.observation.DataDirectory;
 import io.quorate.consensus.command.ClusterCommand.BeginSwitchover;
 import io.quorate.consensus.command.ClusterCommand.PauseCluster;
 import io.quorate.consensus.command.ClusterCommand.ResumeCluster;

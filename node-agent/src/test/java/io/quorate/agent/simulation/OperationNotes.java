@@ -1,10 +1,10 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.PostgresServer;
-import io.quorate.agent.postgres.Promoted;
-import io.quorate.agent.postgres.RestartSteps;
-import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.PostgresServer;
+import io.quorate.agent.core.server.Promoted;
+import io.quorate.agent.core.server.RestartSteps;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.SyncSet;

@@ -1,6 +1,6 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.postgres.ReceiverPromise;
+import io.quorate.agent.core.server.ReceiverPromise;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.DoubtLease;
 import io.quorate.consensus.model.Epoch;

@@ -1,11 +1,11 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.decision.source.SourceHost;
-import io.quorate.agent.decision.sync.SynchronizedSlots;
-import io.quorate.agent.fencing.LeaseGuard;
-import io.quorate.agent.loop.StatusSink;
+import io.quorate.agent.core.decision.standbycluster.SourceHost;
+import io.quorate.agent.core.decision.sync.SynchronizedSlots;
+import io.quorate.agent.core.fencing.LeaseGuard;
+import io.quorate.agent.core.loop.StatusSink;
+import io.quorate.agent.core.server.PostgresServer;
 import io.quorate.agent.os.BootClock;
-import io.quorate.agent.postgres.PostgresServer;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.command.Transition;

@@ -1,8 +1,8 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.PostgresServer;
-import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.PostgresServer;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.consensus.command.ActivatePolicy;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.Transition;

@@ -1,8 +1,8 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.PostgresServer;
-import io.quorate.agent.postgres.RestartSteps;
+import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.PostgresServer;
+import io.quorate.agent.core.server.RestartSteps;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;

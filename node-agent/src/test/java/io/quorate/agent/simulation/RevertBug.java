@@ -1,7 +1,7 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.observation.FlushedWal;
-import io.quorate.agent.postgres.PostgresServer;
+import io.quorate.agent.core.observation.FlushedWal;
+import io.quorate.agent.core.server.PostgresServer;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.GrantLease;
 import io.quorate.consensus.command.Transition;

@@ -1,7 +1,7 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.decision.operator.Finding;
-import io.quorate.agent.observation.NodeStatus;
+import io.quorate.agent.core.decision.operator.Finding;
+import io.quorate.agent.core.observation.NodeStatus;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.BeginSwitchover;
 import io.quorate.consensus.command.ClusterCommand.GrantLease;

@@ -4,7 +4,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
-import io.quorate.agent.loop.AgentLoop;
+import io.quorate.agent.core.loop.AgentLoop;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -22,7 +22,7 @@ import org.slf4j.event.KeyValuePair;
  */
 final class RuleTraceAppender extends AppenderBase<ILoggingEvent> {
     private static final List<Logger> RULE_LOGGERS =
-            List.of(logger(AgentLoop.class.getName()), logger("io.quorate.agent.loop.Coordinator"));
+            List.of(logger(AgentLoop.class.getName()), logger("io.quorate.agent.core.loop.Coordinator"));
 
     /**
      * Matches an action that is a command with its arguments. Any other action is a reason to wait or concerns only

@@ -1,7 +1,7 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.decision.operator.DeclareDown;
-import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.core.decision.operator.DeclareDown;
+import io.quorate.agent.core.observation.ClusterView;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.BeginSwitchover;
 import io.quorate.consensus.command.ClusterCommand.PauseCluster;

@@ -1,11 +1,11 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.fencing.LeaseGuard;
-import io.quorate.agent.observation.ServerProcess;
-import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.PostgresServer;
-import io.quorate.agent.postgres.Promoted;
-import io.quorate.agent.postgres.WalSteps;
+import io.quorate.agent.core.fencing.LeaseGuard;
+import io.quorate.agent.core.observation.ServerProcess;
+import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.PostgresServer;
+import io.quorate.agent.core.server.Promoted;
+import io.quorate.agent.core.server.WalSteps;
 import io.quorate.consensus.command.ClusterCommand.RenewLease;
 import io.quorate.consensus.command.ClusterCommand.RenewLeaseFor;
 import io.quorate.consensus.log.ProposalOutcome;

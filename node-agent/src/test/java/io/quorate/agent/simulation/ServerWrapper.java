@@ -1,16 +1,16 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.observation.ServerObservation;
-import io.quorate.agent.observation.UpstreamAnswer;
-import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.PortProber;
-import io.quorate.agent.postgres.PostgresServer;
-import io.quorate.agent.postgres.Promoted;
-import io.quorate.agent.postgres.RestartSteps;
-import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
-import io.quorate.agent.postgres.SuspicionSteps;
-import io.quorate.agent.postgres.Upstream;
-import io.quorate.agent.postgres.WalSteps;
+import io.quorate.agent.core.observation.ServerObservation;
+import io.quorate.agent.core.observation.UpstreamAnswer;
+import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.PortProber;
+import io.quorate.agent.core.server.PostgresServer;
+import io.quorate.agent.core.server.Promoted;
+import io.quorate.agent.core.server.RestartSteps;
+import io.quorate.agent.core.server.ServerStatistics.PendingRestart;
+import io.quorate.agent.core.server.SuspicionSteps;
+import io.quorate.agent.core.server.Upstream;
+import io.quorate.agent.core.server.WalSteps;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;

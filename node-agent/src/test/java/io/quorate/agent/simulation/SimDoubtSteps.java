@@ -1,11 +1,11 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.PortProber;
-import io.quorate.agent.postgres.PostgresServer;
-import io.quorate.agent.postgres.ReceiverPromise;
-import io.quorate.agent.postgres.SuspicionSteps;
-import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.PortProber;
+import io.quorate.agent.core.server.PostgresServer;
+import io.quorate.agent.core.server.ReceiverPromise;
+import io.quorate.agent.core.server.SuspicionSteps;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.consensus.model.Epoch;
 import java.time.Duration;
 import java.util.Optional;

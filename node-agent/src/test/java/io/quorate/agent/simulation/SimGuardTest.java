@@ -1,9 +1,9 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.fencing.GuardUnderTest;
-import io.quorate.agent.fencing.LeaseGuard;
-import io.quorate.agent.fencing.LeaseGuardContract;
-import io.quorate.agent.observation.DataDirectory;
+import io.quorate.agent.core.fencing.GuardUnderTest;
+import io.quorate.agent.core.fencing.LeaseGuard;
+import io.quorate.agent.core.fencing.LeaseGuardContract;
+import io.quorate.agent.core.observation.DataDirectory;
 import java.time.Duration;
 
 /** Runs the guard contract tests against {@link SimGuard}. */

@@ -1,7 +1,7 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.observation.ServerObservation;
-import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.core.observation.ServerObservation;
+import io.quorate.agent.core.observation.ServerProcess;
 import java.util.Optional;
 
 /**

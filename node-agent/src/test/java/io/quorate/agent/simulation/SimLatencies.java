@@ -1,9 +1,9 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.observation.HealthReport;
-import io.quorate.agent.observation.Latencies;
-import io.quorate.agent.observation.Latency;
-import io.quorate.agent.observation.LatencyMeter;
+import io.quorate.agent.core.observation.HealthReport;
+import io.quorate.agent.core.observation.Latencies;
+import io.quorate.agent.core.observation.Latency;
+import io.quorate.agent.core.observation.LatencyMeter;
 import io.quorate.consensus.model.NodeId;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.observation.ReceiverState;
-import io.quorate.agent.observation.Replication;
-import io.quorate.agent.observation.ServerObservation;
-import io.quorate.agent.observation.ServerProcess;
-import io.quorate.agent.observation.StandbyProgress;
+import io.quorate.agent.core.observation.ReceiverState;
+import io.quorate.agent.core.observation.Replication;
+import io.quorate.agent.core.observation.ServerObservation;
+import io.quorate.agent.core.observation.ServerProcess;
+import io.quorate.agent.core.observation.StandbyProgress;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.MoveCounts;
 import io.quorate.consensus.model.Source;

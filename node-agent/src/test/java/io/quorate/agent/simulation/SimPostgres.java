@@ -1,7 +1,7 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.observation.DataDirectory;
-import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.core.observation.DataDirectory;
+import io.quorate.agent.core.observation.ServerProcess;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.StandbyCluster;

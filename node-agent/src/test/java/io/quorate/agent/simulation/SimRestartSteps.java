@@ -1,8 +1,8 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.observation.ServerProcess;
-import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.RestartSteps;
+import io.quorate.agent.core.observation.ServerProcess;
+import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.RestartSteps;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.SyncSet;

@@ -1,7 +1,7 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.postgres.PostgresServerContract;
-import io.quorate.agent.postgres.ServersUnderTest;
+import io.quorate.agent.core.server.PostgresServerContract;
+import io.quorate.agent.core.server.ServersUnderTest;
 
 /** Runs the server contract tests against {@link SimServerPort}. */
 public class SimServerPortTest extends PostgresServerContract {

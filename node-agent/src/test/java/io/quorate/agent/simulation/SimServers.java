@@ -2,11 +2,11 @@ package io.quorate.agent.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.PostgresServer;
-import io.quorate.agent.postgres.PromiseInMemory;
-import io.quorate.agent.postgres.ServersUnderTest;
-import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.PostgresServer;
+import io.quorate.agent.core.server.PromiseInMemory;
+import io.quorate.agent.core.server.ServersUnderTest;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.consensus.model.Lsn;
 import java.lang.reflect.Proxy;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.decision.source.DemotionCheck;
-import io.quorate.agent.decision.source.PromotionCheck;
-import io.quorate.agent.decision.source.RoleChange;
-import io.quorate.agent.decision.source.SourceHost;
-import io.quorate.agent.decision.source.SourceSurvey;
-import io.quorate.agent.observation.ClusterView;
-import io.quorate.agent.observation.SeenStatus;
+import io.quorate.agent.core.decision.standbycluster.DemotionCheck;
+import io.quorate.agent.core.decision.standbycluster.PromotionCheck;
+import io.quorate.agent.core.decision.standbycluster.RoleChange;
+import io.quorate.agent.core.decision.standbycluster.SourceHost;
+import io.quorate.agent.core.decision.standbycluster.SourceSurvey;
+import io.quorate.agent.core.observation.ClusterView;
+import io.quorate.agent.core.observation.SeenStatus;
 import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.SourceServer;

@@ -1,7 +1,7 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.postgres.ServersUnderTest;
-import io.quorate.agent.postgres.SyncContract;
+import io.quorate.agent.core.server.ServersUnderTest;
+import io.quorate.agent.core.server.SyncContract;
 
 /** Runs the synchronous replication contract tests against {@link SimServerPort}. */
 public class SimSyncTest extends SyncContract {

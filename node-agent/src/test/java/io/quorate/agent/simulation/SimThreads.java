@@ -1,6 +1,6 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.loop.LoopThreads;
+import io.quorate.agent.core.loop.LoopThreads;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

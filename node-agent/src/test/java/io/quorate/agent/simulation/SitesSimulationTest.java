@@ -3,9 +3,9 @@ package io.quorate.agent.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.config.PolicyAssignments;
-import io.quorate.agent.decision.operator.Loss;
-import io.quorate.agent.decision.operator.Loss.Outcome;
-import io.quorate.agent.observation.ClusterView;
+import io.quorate.agent.core.decision.operator.Loss;
+import io.quorate.agent.core.decision.operator.Loss.Outcome;
+import io.quorate.agent.core.observation.ClusterView;
 import io.quorate.consensus.command.ChangePolicy;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.Epoch;

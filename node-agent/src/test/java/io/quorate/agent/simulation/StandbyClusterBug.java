@@ -1,6 +1,6 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.decision.source.SourceHost;
+import io.quorate.agent.core.decision.standbycluster.SourceHost;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.command.SourceCommand;

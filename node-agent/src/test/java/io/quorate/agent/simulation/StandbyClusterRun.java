@@ -1,7 +1,7 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.decision.source.RoleChange;
-import io.quorate.agent.observation.DataDirectory;
+import io.quorate.agent.core.decision.standbycluster.RoleChange;
+import io.quorate.agent.core.observation.DataDirectory;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.model.ClusterState;

@@ -1,6 +1,6 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.core.server.ActionResult;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.PauseState;
 import io.quorate.consensus.model.Timeline;

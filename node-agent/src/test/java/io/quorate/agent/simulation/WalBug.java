@@ -1,11 +1,11 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.observation.FlushedWal;
-import io.quorate.agent.observation.ServerObservation;
-import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.PostgresServer;
-import io.quorate.agent.postgres.Promoted;
-import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.core.observation.FlushedWal;
+import io.quorate.agent.core.observation.ServerObservation;
+import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.PostgresServer;
+import io.quorate.agent.core.server.Promoted;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.common.LegacyText;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.GrantLease;

@@ -1,10 +1,10 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.observation.FlushedWal;
-import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.PostgresServer;
-import io.quorate.agent.postgres.Upstream;
-import io.quorate.agent.postgres.WalSteps;
+import io.quorate.agent.core.observation.FlushedWal;
+import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.PostgresServer;
+import io.quorate.agent.core.server.Upstream;
+import io.quorate.agent.core.server.WalSteps;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;

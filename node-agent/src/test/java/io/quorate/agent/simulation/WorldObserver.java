@@ -1,6 +1,6 @@
 package io.quorate.agent.simulation;
 
-import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.core.observation.ServerProcess;
 import io.quorate.agent.simulation.OperationNotes.Note;
 import io.quorate.agent.simulation.OperationNotes.Operation;
 import io.quorate.consensus.command.ClusterCommand;

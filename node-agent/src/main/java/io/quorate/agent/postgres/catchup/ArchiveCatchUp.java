@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.catchup;
 
-import io.quorate.agent.observation.UpstreamAnswer;
-import io.quorate.agent.observation.UpstreamAnswer.Verdict;
+import io.quorate.agent.core.observation.UpstreamAnswer;
+import io.quorate.agent.core.observation.UpstreamAnswer.Verdict;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.os.DaemonThreads;
-import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.Deadline;

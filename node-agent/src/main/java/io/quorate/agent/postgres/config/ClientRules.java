@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.config;
 
+import io.quorate.agent.core.server.ServerConfig;
 import io.quorate.agent.os.RawText;
-import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.config.HbaText.Sockets;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.config;
 
+import io.quorate.agent.core.server.LocalClients;
 import io.quorate.agent.os.RawText;
-import io.quorate.agent.postgres.LocalClients;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import java.util.ArrayList;
 import java.util.HashMap;

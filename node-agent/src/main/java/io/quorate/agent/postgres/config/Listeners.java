@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.config;
 
+import io.quorate.agent.core.server.ServerConfig;
 import io.quorate.agent.os.SmallFiles;
-import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;

@@ -1,13 +1,13 @@
 package io.quorate.agent.postgres.config;
 
-import io.quorate.agent.decision.sync.SynchronizedSlots;
+import io.quorate.agent.core.decision.sync.SynchronizedSlots;
+import io.quorate.agent.core.server.ServerConfig;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.LockFile;
 import io.quorate.agent.os.ProcessStatus;
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.os.SmallFiles;
-import io.quorate.agent.postgres.ServerConfig;
-import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;

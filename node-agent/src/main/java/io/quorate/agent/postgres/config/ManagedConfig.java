@@ -2,8 +2,8 @@ package io.quorate.agent.postgres.config;
 
 import static io.quorate.agent.postgres.datadir.ConfigText.setting;
 
-import io.quorate.agent.postgres.InitdbConfig;
-import io.quorate.agent.postgres.ServerConfig;
+import io.quorate.agent.core.server.InitdbConfig;
+import io.quorate.agent.core.server.ServerConfig;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.ServerFiles;

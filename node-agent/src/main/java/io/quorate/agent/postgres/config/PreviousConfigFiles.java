@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.config;
 
-import io.quorate.agent.fencing.StandingFence;
+import io.quorate.agent.core.fencing.StandingFence;
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.datadir.ConfigLine;
 import io.quorate.agent.postgres.datadir.ServerFiles;

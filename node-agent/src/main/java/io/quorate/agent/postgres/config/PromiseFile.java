@@ -1,10 +1,10 @@
 package io.quorate.agent.postgres.config;
 
+import io.quorate.agent.core.server.ReceiverPromise;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.os.Checksums;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.StateFile;
-import io.quorate.agent.postgres.ReceiverPromise;
-import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.datadir.LatestClusterState;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;

@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.config;
 
-import io.quorate.agent.fencing.StartLock;
+import io.quorate.agent.core.fencing.StartLock;
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.ServerFiles;

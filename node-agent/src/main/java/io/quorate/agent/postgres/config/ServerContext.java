@@ -1,11 +1,11 @@
 package io.quorate.agent.postgres.config;
 
-import io.quorate.agent.fencing.StandingFence;
+import io.quorate.agent.core.fencing.StandingFence;
+import io.quorate.agent.core.server.ServerAccount;
+import io.quorate.agent.core.server.ServerConfig;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.os.ServerProcesses;
-import io.quorate.agent.postgres.ServerAccount;
-import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.datadir.DataIncarnation;
 import io.quorate.agent.postgres.datadir.LatestClusterState;
 import io.quorate.agent.postgres.datadir.PostgresPrograms;

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.config;
 
-import io.quorate.agent.observation.ReceiverState;
-import io.quorate.agent.observation.Replication;
+import io.quorate.agent.core.observation.ReceiverState;
+import io.quorate.agent.core.observation.Replication;
 import io.quorate.agent.postgres.format.WalPage;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.UpstreamConfig;

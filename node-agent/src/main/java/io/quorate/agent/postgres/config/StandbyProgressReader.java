@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.config;
 
-import io.quorate.agent.observation.StandbyProgress;
+import io.quorate.agent.core.observation.StandbyProgress;
 import io.quorate.agent.postgres.session.StandbyName;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.MoveCounts;

@@ -1,11 +1,11 @@
 package io.quorate.agent.postgres.config;
 
-import io.quorate.agent.fencing.StartLock;
+import io.quorate.agent.core.fencing.StartLock;
+import io.quorate.agent.core.server.ServerConfig;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.pki.ServerCertificate;
-import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;

@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.config;
 
+import io.quorate.agent.core.server.ServerConfig;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.RawText;
-import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.LatestClusterState;
 import io.quorate.agent.postgres.datadir.OperationFailed;

@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.datadir;
 
-import io.quorate.agent.postgres.PostgresServer;
+import io.quorate.agent.core.server.PostgresServer;
 
 /** Reports that a checkpoint was abandoned so that the synchronous standbys can be changed. */
 public final class CommitsBlocked extends OperationFailed {

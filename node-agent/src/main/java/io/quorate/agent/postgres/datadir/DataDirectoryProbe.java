@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.datadir;
 
-import io.quorate.agent.observation.DataDirectory;
+import io.quorate.agent.core.observation.DataDirectory;
 import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.format.ControlFile;
 import java.io.IOException;

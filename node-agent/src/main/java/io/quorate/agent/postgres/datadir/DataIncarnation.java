@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.datadir;
 
-import io.quorate.agent.fencing.StandingFence;
+import io.quorate.agent.core.fencing.StandingFence;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;

@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.datadir;
 
-import io.quorate.agent.observation.FlushedWal;
+import io.quorate.agent.core.observation.FlushedWal;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.StateFile;
 import io.quorate.agent.os.Task;

@@ -1,11 +1,11 @@
 package io.quorate.agent.postgres.datadir;
 
+import io.quorate.agent.core.server.ServerAccount;
+import io.quorate.agent.core.server.ServerConfig;
 import io.quorate.agent.os.LeftOverPrograms;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
 import io.quorate.agent.os.RawText;
-import io.quorate.agent.postgres.ServerAccount;
-import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.format.ControlData;
 import java.io.File;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.datadir;
 
-import io.quorate.agent.observation.BackupReport;
-import io.quorate.agent.observation.MissingData;
-import io.quorate.agent.observation.Remarks;
-import io.quorate.agent.observation.SlotReport;
+import io.quorate.agent.core.observation.BackupReport;
+import io.quorate.agent.core.observation.MissingData;
+import io.quorate.agent.core.observation.Remarks;
+import io.quorate.agent.core.observation.SlotReport;
 import io.quorate.agent.os.Progress;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;

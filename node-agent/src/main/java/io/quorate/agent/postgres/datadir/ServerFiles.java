@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.datadir;
 
-import io.quorate.agent.postgres.LocalSocket;
+import io.quorate.agent.core.server.LocalSocket;
 import java.nio.file.Path;
 import java.util.Objects;
 

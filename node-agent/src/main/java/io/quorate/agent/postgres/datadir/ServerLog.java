@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.datadir;
 
+import io.quorate.agent.core.server.ServerLogConfig;
 import io.quorate.agent.os.RawText;
-import io.quorate.agent.postgres.ServerLogConfig;
 import io.quorate.common.SecretMask;
 import java.io.IOException;
 import java.nio.file.Files;

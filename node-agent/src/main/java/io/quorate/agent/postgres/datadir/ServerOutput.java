@@ -1,10 +1,10 @@
 package io.quorate.agent.postgres.datadir;
 
+import io.quorate.agent.core.server.ServerLogConfig;
 import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
 import io.quorate.agent.os.Volume;
-import io.quorate.agent.postgres.ServerLogConfig;
 import io.quorate.common.ProblemCode;
 import java.io.FileOutputStream;
 import java.io.IOException;

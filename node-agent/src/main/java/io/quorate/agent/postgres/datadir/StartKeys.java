@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.datadir;
 
-import io.quorate.agent.fencing.StartLock;
+import io.quorate.agent.core.fencing.StartLock;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileTree;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.fetch;
 
+import io.quorate.agent.core.server.ServerError;
 import io.quorate.agent.os.FileTree;
 import io.quorate.agent.os.NamedPool;
 import io.quorate.agent.os.ProgramRun;
-import io.quorate.agent.postgres.ServerError;
 import io.quorate.agent.postgres.config.RepositoryTimeout;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;

@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.fetch;
 
-import io.quorate.agent.backup.model.BackupPlan;
+import io.quorate.agent.postgres.backup.BackupPlan;
 import io.quorate.common.SecretMask;
 import io.quorate.consensus.model.ClusterState;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.health;
 
-import io.quorate.agent.observation.HealthCondition;
-import io.quorate.agent.observation.HealthIssue;
+import io.quorate.agent.core.observation.HealthCondition;
+import io.quorate.agent.core.observation.HealthIssue;
 import io.quorate.agent.pki.ServerCertificate;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;

@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.health;
 
-import io.quorate.agent.observation.HealthCondition;
-import io.quorate.agent.observation.HealthIssue;
-import io.quorate.agent.observation.MissingData;
-import io.quorate.agent.observation.RelationPath;
+import io.quorate.agent.core.observation.HealthCondition;
+import io.quorate.agent.core.observation.HealthIssue;
+import io.quorate.agent.core.observation.MissingData;
+import io.quorate.agent.core.observation.RelationPath;
 import io.quorate.agent.os.StateFile;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;

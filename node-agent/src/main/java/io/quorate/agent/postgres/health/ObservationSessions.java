@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.health;
 
+import io.quorate.agent.core.server.ResponseTimeouts;
 import io.quorate.agent.os.DaemonThreads;
-import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.health.Activity.State;

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.health;
 
-import io.quorate.agent.observation.HealthCondition;
-import io.quorate.agent.observation.HealthIssue;
+import io.quorate.agent.core.observation.HealthCondition;
+import io.quorate.agent.core.observation.HealthIssue;
 import io.quorate.agent.postgres.health.Activity.State;
 import io.quorate.agent.postgres.session.ServerSession;
 import java.sql.SQLException;

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.health;
 
+import io.quorate.agent.core.server.ResponseTimeouts;
 import io.quorate.agent.os.RunningTime;
-import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.health.Activity.Processes;
 import io.quorate.agent.postgres.health.Activity.State;

@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.health;
 
-import io.quorate.agent.observation.HealthCondition;
-import io.quorate.agent.observation.HealthIssue;
-import io.quorate.agent.observation.HealthReport;
+import io.quorate.agent.core.observation.HealthCondition;
+import io.quorate.agent.core.observation.HealthIssue;
+import io.quorate.agent.core.observation.HealthReport;
 import io.quorate.agent.postgres.datadir.ConfigFileBytes;
 import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.agent.postgres.session.ServerSession;

@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.lifecycle;
 
-import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.core.server.ActionResult;
 import io.quorate.agent.postgres.datadir.CommitsBlocked;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;

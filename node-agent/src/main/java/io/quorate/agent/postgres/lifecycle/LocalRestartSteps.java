@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.lifecycle;
 
-import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.RestartSteps;
+import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.RestartSteps;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.consensus.model.WalPosition;

@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.lifecycle;
 
-import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.ReceiverPromise;
-import io.quorate.agent.postgres.SuspicionSteps;
-import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.ReceiverPromise;
+import io.quorate.agent.core.server.SuspicionSteps;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.RemoteProbe;

@@ -1,10 +1,10 @@
 package io.quorate.agent.postgres.lifecycle;
 
-import io.quorate.agent.observation.FlushedWal;
+import io.quorate.agent.core.observation.FlushedWal;
+import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.Upstream;
+import io.quorate.agent.core.server.WalSteps;
 import io.quorate.agent.os.DaemonThreads;
-import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.Upstream;
-import io.quorate.agent.postgres.WalSteps;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.Deadline;

@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Starts a cleanly stopped primary without recovery; see {@link io.quorate.agent.postgres.RestartSteps#startAsPrimary}.
+ * Starts a cleanly stopped primary without recovery; see {@link io.quorate.agent.core.server.RestartSteps#startAsPrimary}.
  * The order of the steps is that of a promotion: the guards know the process, then the fence is removed, then the lease
  * is checked, and only then can the server become writable. A guard that acts after the check therefore kills the
  * process, and the check notices a deadline that passed earlier.

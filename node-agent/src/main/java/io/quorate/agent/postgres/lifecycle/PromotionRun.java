@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.lifecycle;
 
-import io.quorate.agent.postgres.Promoted;
-import io.quorate.agent.postgres.ServerError;
+import io.quorate.agent.core.server.Promoted;
+import io.quorate.agent.core.server.ServerError;
 import io.quorate.agent.postgres.config.RequiredMinimums;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionObservation;

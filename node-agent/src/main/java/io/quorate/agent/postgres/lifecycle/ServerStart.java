@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.lifecycle;
 
-import io.quorate.agent.observation.DataDirectory;
-import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.core.observation.DataDirectory;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.postgres.config.Listeners;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.RequiredMinimums;

@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.lifecycle;
 
-import io.quorate.agent.observation.UpstreamAnswer;
-import io.quorate.agent.observation.UpstreamAnswer.Verdict;
-import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.core.observation.UpstreamAnswer;
+import io.quorate.agent.core.observation.UpstreamAnswer.Verdict;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;

@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.local;
 
-import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
+import io.quorate.agent.core.server.ServerStatistics.PendingRestart;
 import io.quorate.agent.postgres.config.ConfigFileErrors;
 import io.quorate.agent.postgres.config.ServedTls;
 import io.quorate.agent.postgres.config.ServerContext;

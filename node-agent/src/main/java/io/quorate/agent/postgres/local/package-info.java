@@ -1,4 +1,4 @@
-/** Implements the {@link io.quorate.agent.postgres.PostgresServer} port for the PostgreSQL server of this node. */
+/** Implements the {@link io.quorate.agent.core.server.PostgresServer} port for the PostgreSQL server of this node. */
 @NullMarked
 package io.quorate.agent.postgres.local;
 

@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.monitor;
 
-import io.quorate.agent.fencing.StartLock;
+import io.quorate.agent.core.fencing.StartLock;
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.config.ConfigFileErrors;
 import io.quorate.agent.postgres.config.DataDirectoryRules;

@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.monitor;
 
-import io.quorate.agent.fencing.StandingFence;
+import io.quorate.agent.core.fencing.StandingFence;
 import io.quorate.agent.os.DataDirectoryProcesses;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileOwner;

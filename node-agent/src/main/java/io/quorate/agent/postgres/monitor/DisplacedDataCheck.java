@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.monitor;
 
-import io.quorate.agent.observation.DataDirectory;
+import io.quorate.agent.core.observation.DataDirectory;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.common.ProblemCode;
 import java.util.List;

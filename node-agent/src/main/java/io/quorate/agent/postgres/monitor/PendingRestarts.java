@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.monitor;
 
+import io.quorate.agent.core.server.ServerStatistics.PendingRestart;
 import io.quorate.agent.os.LockFile;
 import io.quorate.agent.os.ProcessStatus;
-import io.quorate.agent.postgres.ServerStatistics.PendingRestart;
 import io.quorate.agent.postgres.config.RequiredMinimums;
 import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.ConfigFileBytes;

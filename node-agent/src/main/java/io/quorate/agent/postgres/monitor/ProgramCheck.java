@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.monitor;
 
-import io.quorate.agent.observation.HealthCondition;
+import io.quorate.agent.core.observation.HealthCondition;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;

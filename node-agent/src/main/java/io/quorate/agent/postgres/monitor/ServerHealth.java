@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.monitor;
 
-import io.quorate.agent.observation.HealthCondition;
-import io.quorate.agent.observation.HealthIssue;
-import io.quorate.agent.observation.HealthReport;
-import io.quorate.agent.observation.MissingData;
+import io.quorate.agent.core.observation.HealthCondition;
+import io.quorate.agent.core.observation.HealthIssue;
+import io.quorate.agent.core.observation.HealthReport;
+import io.quorate.agent.core.observation.MissingData;
 import io.quorate.agent.os.LockFile;
 import io.quorate.agent.os.ProcessWork;
 import io.quorate.agent.postgres.config.ServerContext;

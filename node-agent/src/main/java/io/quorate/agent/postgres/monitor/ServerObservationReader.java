@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.monitor;
 
-import io.quorate.agent.observation.DataDirectory;
-import io.quorate.agent.observation.ReceiverState;
-import io.quorate.agent.observation.ServerObservation;
-import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.core.observation.DataDirectory;
+import io.quorate.agent.core.observation.ReceiverState;
+import io.quorate.agent.core.observation.ServerObservation;
+import io.quorate.agent.core.observation.ServerProcess;
 import io.quorate.agent.os.LockFile;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionObservation;

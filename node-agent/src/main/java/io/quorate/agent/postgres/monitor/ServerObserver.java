@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.monitor;
 
-import io.quorate.agent.observation.ServerObservation;
-import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.core.observation.ServerObservation;
+import io.quorate.agent.core.observation.ServerProcess;
 import io.quorate.agent.os.DaemonThreads;
 import io.quorate.agent.os.Task;
 import io.quorate.agent.os.TaskRunner;
@@ -65,13 +65,13 @@ public final class ServerObserver implements AutoCloseable {
         this.worker = Executors.newSingleThreadExecutor(DaemonThreads.named("postgres-observer"));
     }
 
-    /** See {@link io.quorate.agent.postgres.PostgresServer#observe}. */
+    /** See {@link io.quorate.agent.core.server.PostgresServer#observe}. */
     public ServerObservation observe() {
         generation.incrementAndGet();
         return poll();
     }
 
-    /** See {@link io.quorate.agent.postgres.PostgresServer#poll}. */
+    /** See {@link io.quorate.agent.core.server.PostgresServer#poll}. */
     public ServerObservation poll() {
         ServerObservation seen = awaitObservation();
         recovery.observe(seen.process() == ServerProcess.STARTING);

@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.monitor;
 
-import io.quorate.agent.postgres.ServerStatistics;
+import io.quorate.agent.core.server.ServerStatistics;
 import io.quorate.agent.postgres.config.AppliedSettings;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;

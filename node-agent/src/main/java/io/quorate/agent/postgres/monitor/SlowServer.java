@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.monitor;
 
-import io.quorate.agent.observation.ServerObservation;
+import io.quorate.agent.core.observation.ServerObservation;
 import io.quorate.agent.os.RunningTime;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;

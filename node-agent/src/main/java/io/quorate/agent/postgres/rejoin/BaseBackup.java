@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.fencing.StartLock;
+import io.quorate.agent.core.fencing.StartLock;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.RawText;
-import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.rejoin;
 
+import io.quorate.agent.core.server.ServerConfig;
 import io.quorate.agent.os.DurableFiles;
-import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.session.ServerSession;

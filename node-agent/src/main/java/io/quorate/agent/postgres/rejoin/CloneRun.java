@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.fencing.StandingFence;
-import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.core.fencing.StandingFence;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ReplacedAutoConfig;
 import io.quorate.agent.postgres.config.ServerContext;

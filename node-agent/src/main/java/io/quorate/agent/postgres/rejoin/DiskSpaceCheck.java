@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.rejoin;
 
+import io.quorate.agent.core.server.ReservedSpace;
 import io.quorate.agent.os.Volume;
-import io.quorate.agent.postgres.ReservedSpace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.fencing.StandingFence;
+import io.quorate.agent.core.fencing.StandingFence;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.os.DataDirectoryProcesses;
-import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.archive.RescuedWal;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;

@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.RejoinSteps;
-import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.RejoinSteps;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;

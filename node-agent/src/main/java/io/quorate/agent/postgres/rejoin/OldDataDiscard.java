@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.observation.DataDirectory;
+import io.quorate.agent.core.observation.DataDirectory;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileTree;
-import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.archive.RescuedWal;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;

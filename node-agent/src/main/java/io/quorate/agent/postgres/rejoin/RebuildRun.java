@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.decision.operator.CloneSources;
-import io.quorate.agent.observation.ClusterView;
-import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.core.decision.operator.CloneSources;
+import io.quorate.agent.core.observation.ClusterView;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.OperationFailed;

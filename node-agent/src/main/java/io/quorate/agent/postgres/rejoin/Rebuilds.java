@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.observation.ClusterView;
-import io.quorate.agent.observation.ReceiverState;
-import io.quorate.agent.observation.ServerObservation;
-import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.core.observation.ClusterView;
+import io.quorate.agent.core.observation.ReceiverState;
+import io.quorate.agent.core.observation.ServerObservation;
+import io.quorate.agent.core.observation.ServerProcess;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
@@ -39,7 +39,7 @@ public final class Rebuilds {
         this.settings = settings;
     }
 
-    /** Runs a rebuild as {@link io.quorate.agent.postgres.Rebuilder} describes it. */
+    /** Runs a rebuild as {@link io.quorate.agent.core.server.Rebuilder} describes it. */
     public void run(ClusterView cluster, Optional<CloneOptions> request, Duration stallLimit, Runnable onStart)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         if (request.isPresent()) {

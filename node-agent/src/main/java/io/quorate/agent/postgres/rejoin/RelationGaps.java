@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.observation.MissingData;
+import io.quorate.agent.core.observation.MissingData;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.format.ControlData;
 import io.quorate.agent.postgres.format.StoredCatalog;

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.observation.MissingData;
-import io.quorate.agent.observation.RelationPath;
+import io.quorate.agent.core.observation.MissingData;
+import io.quorate.agent.core.observation.RelationPath;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.StateFile;
 import io.quorate.agent.postgres.config.ServerContext;

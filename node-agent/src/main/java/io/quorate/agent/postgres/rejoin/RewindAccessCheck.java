@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.rejoin;
 
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.os.DaemonThreads;
 import io.quorate.agent.os.ProgramRun;
-import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;

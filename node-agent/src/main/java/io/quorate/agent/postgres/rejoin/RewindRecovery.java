@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.postgres.config.ForeignSettings;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.observation.RelationPath;
-import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.core.observation.RelationPath;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;

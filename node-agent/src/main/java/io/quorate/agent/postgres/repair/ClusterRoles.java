@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.repair;
 
-import io.quorate.agent.postgres.ServerConfig;
+import io.quorate.agent.core.server.ServerConfig;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.Secrets;
 import io.quorate.agent.postgres.session.ServerSession;

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.repair;
 
-import io.quorate.agent.postgres.ServerConfig;
-import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.core.server.ServerConfig;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.postgres.config.ServedTls;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.rewind;
 
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.os.ProcessStatus;
-import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.rewind;
 
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.os.ProgramRun;
-import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.archive.RescuedWal;
 import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ServerContext;

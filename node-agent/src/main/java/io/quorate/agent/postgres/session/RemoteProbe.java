@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.session;
 
-import io.quorate.agent.postgres.PortProber;
-import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.core.server.PortProber;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.consensus.transport.HostName;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.session;
 
+import io.quorate.agent.core.server.ServerConfig;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.os.SmallFiles;
-import io.quorate.agent.postgres.ServerConfig;
-import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.Problems;

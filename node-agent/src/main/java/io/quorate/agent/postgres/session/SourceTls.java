@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.session;
 
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.pki.HttpsCertificate;
 import io.quorate.agent.pki.IdentityException;
-import io.quorate.agent.postgres.Upstream;
 import io.quorate.consensus.model.SourceLogin;
 import java.io.IOException;
 import java.net.Socket;

@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.session;
 
-import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.SessionOptions;
 import io.quorate.consensus.model.MoveCounts;

@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.session;
 
-import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.core.server.Upstream;
 import java.net.UnknownHostException;
 import java.sql.SQLException;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.slots;
 
-import io.quorate.agent.observation.SlotReport.Slot;
-import io.quorate.agent.observation.SlotReport.Status;
+import io.quorate.agent.core.observation.SlotReport.Slot;
+import io.quorate.agent.core.observation.SlotReport.Status;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.session.ServerSession;

@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.slots;
 
-import io.quorate.agent.observation.SlotReport;
+import io.quorate.agent.core.observation.SlotReport;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SettingsRules;
 import io.quorate.agent.postgres.session.ServerSession;

@@ -1,8 +1,8 @@
 package io.quorate.agent.postgres.slots;
 
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.os.InputLimit;
 import io.quorate.agent.os.SmallFiles;
-import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.EpochSetting;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SettingsRules;

@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.slots;
 
-import io.quorate.agent.observation.SlotReport;
-import io.quorate.agent.observation.SlotReport.Slot;
-import io.quorate.agent.observation.SlotReport.Status;
-import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.core.observation.SlotReport;
+import io.quorate.agent.core.observation.SlotReport.Slot;
+import io.quorate.agent.core.observation.SlotReport.Status;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.Deadline;

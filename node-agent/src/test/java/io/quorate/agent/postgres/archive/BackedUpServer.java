@@ -2,16 +2,16 @@ package io.quorate.agent.postgres.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.backup.ServerBackups;
-import io.quorate.agent.backup.model.BackupPlan;
-import io.quorate.agent.backup.model.RepositoryHealth;
-import io.quorate.agent.backup.model.StoredBackup;
+import io.quorate.agent.feature.backup.ServerBackups;
+import io.quorate.agent.feature.backup.model.RepositoryHealth;
+import io.quorate.agent.feature.reconcile.ServerRepair;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
+import io.quorate.agent.postgres.backup.BackupPlan;
+import io.quorate.agent.postgres.backup.StoredBackup;
 import io.quorate.agent.postgres.local.LocalPostgresServer;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
-import io.quorate.agent.reconcile.ServerRepair;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;

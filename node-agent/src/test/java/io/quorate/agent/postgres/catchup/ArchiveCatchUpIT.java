@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.quorate.agent.decision.operator.TestCluster;
-import io.quorate.agent.observation.UpstreamAnswer;
-import io.quorate.agent.observation.UpstreamAnswer.Verdict;
-import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.Promoted;
+import io.quorate.agent.core.decision.operator.TestCluster;
+import io.quorate.agent.core.observation.UpstreamAnswer;
+import io.quorate.agent.core.observation.UpstreamAnswer.Verdict;
+import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.Promoted;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin.Boundary;

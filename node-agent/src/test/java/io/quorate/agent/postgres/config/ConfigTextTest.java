@@ -3,9 +3,9 @@ package io.quorate.agent.postgres.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.agent.postgres.ReservedSpace;
-import io.quorate.agent.postgres.ServerConfig;
-import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.core.server.ReservedSpace;
+import io.quorate.agent.core.server.ServerConfig;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.postgres.datadir.ConfigLine;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.ServerFiles;

@@ -2,7 +2,7 @@ package io.quorate.agent.postgres.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.postgres.LocalClients;
+import io.quorate.agent.core.server.LocalClients;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

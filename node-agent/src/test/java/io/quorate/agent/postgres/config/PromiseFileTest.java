@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.agent.core.server.ReceiverPromise;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.os.Checksums;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileFault;
 import io.quorate.agent.os.FileOwner;
-import io.quorate.agent.postgres.ReceiverPromise;
-import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.datadir.LatestClusterState;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.consensus.model.ClusterSettings;

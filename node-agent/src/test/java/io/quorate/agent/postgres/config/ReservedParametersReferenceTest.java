@@ -2,8 +2,8 @@ package io.quorate.agent.postgres.config;
 
 import static io.quorate.consensus.manual.ReferencePage.code;
 
-import io.quorate.agent.postgres.ReservedSpace;
-import io.quorate.agent.postgres.ServerConfig;
+import io.quorate.agent.core.server.ReservedSpace;
+import io.quorate.agent.core.server.ServerConfig;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.consensus.manual.ReferencePage;
 import io.quorate.consensus.model.NodeId;

@@ -1,9 +1,9 @@
 package io.quorate.agent.postgres.config;
 
+import io.quorate.agent.core.server.ReservedSpace;
+import io.quorate.agent.core.server.ServerAccount;
+import io.quorate.agent.core.server.ServerConfig;
 import io.quorate.agent.os.DataDirectoryProcesses;
-import io.quorate.agent.postgres.ReservedSpace;
-import io.quorate.agent.postgres.ServerAccount;
-import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
 import java.nio.file.Files;

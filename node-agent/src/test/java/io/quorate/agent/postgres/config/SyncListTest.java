@@ -2,8 +2,8 @@ package io.quorate.agent.postgres.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.observation.Replication;
-import io.quorate.agent.observation.StandbyProgress;
+import io.quorate.agent.core.observation.Replication;
+import io.quorate.agent.core.observation.StandbyProgress;
 import io.quorate.agent.postgres.session.StandbyName;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.consensus.model.Epoch;

@@ -3,10 +3,10 @@ package io.quorate.agent.postgres.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.agent.core.server.ReservedSpace;
+import io.quorate.agent.core.server.ServerConfig;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.RawText;
-import io.quorate.agent.postgres.ReservedSpace;
-import io.quorate.agent.postgres.ServerConfig;
 import io.quorate.agent.postgres.datadir.LatestClusterState;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.SettingsFiles;

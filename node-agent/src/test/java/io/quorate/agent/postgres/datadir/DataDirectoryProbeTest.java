@@ -3,7 +3,7 @@ package io.quorate.agent.postgres.datadir;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.agent.observation.DataDirectory;
+import io.quorate.agent.core.observation.DataDirectory;
 import io.quorate.agent.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,8 +3,8 @@ package io.quorate.agent.postgres.datadir;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.agent.fencing.StandingFence;
-import io.quorate.agent.observation.FlushedWal;
+import io.quorate.agent.core.fencing.StandingFence;
+import io.quorate.agent.core.observation.FlushedWal;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileFault;
 import io.quorate.agent.os.FileOwner;

@@ -2,9 +2,9 @@ package io.quorate.agent.postgres.datadir;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.core.server.ServerLogConfig;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
-import io.quorate.agent.postgres.ServerLogConfig;
 import io.quorate.consensus.needs.Requires;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,8 +4,8 @@ import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.postgres.ServerError;
-import io.quorate.agent.postgres.ServerLogConfig;
+import io.quorate.agent.core.server.ServerError;
+import io.quorate.agent.core.server.ServerLogConfig;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

@@ -2,7 +2,7 @@ package io.quorate.agent.postgres.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.settings.NodeSettings;
+import io.quorate.agent.feature.settings.NodeSettings;
 import io.quorate.consensus.model.PostgresSettings;
 import java.nio.file.Path;
 import java.util.List;

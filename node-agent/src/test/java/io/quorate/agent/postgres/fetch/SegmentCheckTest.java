@@ -2,7 +2,7 @@ package io.quorate.agent.postgres.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.decision.operator.TestCluster;
+import io.quorate.agent.core.decision.operator.TestCluster;
 import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;

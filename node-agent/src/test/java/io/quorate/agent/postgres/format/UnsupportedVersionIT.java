@@ -2,11 +2,11 @@ package io.quorate.agent.postgres.format;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.adoption.AdoptionPreflight;
-import io.quorate.agent.adoption.SlotChoices;
+import io.quorate.agent.feature.adoption.AdoptionPreflight;
+import io.quorate.agent.feature.adoption.SlotChoices;
+import io.quorate.agent.feature.upgrade.model.Replacement;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
-import io.quorate.agent.upgrade.model.Replacement;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

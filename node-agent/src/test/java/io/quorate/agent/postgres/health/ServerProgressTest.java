@@ -2,7 +2,7 @@ package io.quorate.agent.postgres.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.postgres.ResponseTimeouts;
+import io.quorate.agent.core.server.ResponseTimeouts;
 import io.quorate.agent.postgres.health.Activity.Processes;
 import io.quorate.agent.postgres.health.Activity.State;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package io.quorate.agent.postgres.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.core.server.ActionResult;
 import java.sql.SQLException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;

@@ -2,11 +2,11 @@ package io.quorate.agent.postgres.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.observation.ReceiverState;
-import io.quorate.agent.observation.ServerObservation;
-import io.quorate.agent.observation.UpstreamAnswer;
-import io.quorate.agent.observation.UpstreamAnswer.Verdict;
-import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.core.observation.ReceiverState;
+import io.quorate.agent.core.observation.ServerObservation;
+import io.quorate.agent.core.observation.UpstreamAnswer;
+import io.quorate.agent.core.observation.UpstreamAnswer.Verdict;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.local.TakenSenders;

@@ -3,8 +3,8 @@ package io.quorate.agent.postgres.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.agent.postgres.SuspicionSteps;
-import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.core.server.SuspicionSteps;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.postgres.repair.ClusterRoles;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.consensus.model.Epoch;

@@ -2,16 +2,16 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.detach.CopiedData;
+import io.quorate.agent.core.server.Promoted;
+import io.quorate.agent.feature.detach.CopiedData;
+import io.quorate.agent.feature.reconcile.ServerRepair;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.os.ProgramRun;
-import io.quorate.agent.postgres.Promoted;
 import io.quorate.agent.postgres.archive.ArchiveReports;
 import io.quorate.agent.postgres.archive.ServerArchive;
 import io.quorate.agent.postgres.wal.HistoryFiles;
 import io.quorate.agent.postgres.wal.WalSegments;
-import io.quorate.agent.reconcile.ServerRepair;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Promotion;

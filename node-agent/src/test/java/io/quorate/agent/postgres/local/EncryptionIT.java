@@ -3,14 +3,14 @@ package io.quorate.agent.postgres.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.agent.core.server.Upstream;
+import io.quorate.agent.feature.reconcile.ServerRepair;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
-import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.session.ServerSession;
-import io.quorate.agent.reconcile.ServerRepair;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;

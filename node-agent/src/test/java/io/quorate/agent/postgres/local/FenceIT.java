@@ -2,11 +2,11 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.fencing.StandingFence;
-import io.quorate.agent.observation.ServerObservation;
-import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.core.fencing.StandingFence;
+import io.quorate.agent.core.observation.ServerObservation;
+import io.quorate.agent.core.observation.ServerProcess;
+import io.quorate.agent.core.server.ActionResult;
 import io.quorate.agent.os.ProgramRun;
-import io.quorate.agent.postgres.ActionResult;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.SyncSet;
 import io.quorate.consensus.model.Timeline;

@@ -2,7 +2,7 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.core.observation.ServerProcess;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.nio.file.Files;

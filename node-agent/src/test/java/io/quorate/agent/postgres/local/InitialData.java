@@ -2,10 +2,10 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.core.server.PostgresServer;
 import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
-import io.quorate.agent.postgres.PostgresServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package io.quorate.agent.postgres.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.core.observation.ServerProcess;
 import io.quorate.agent.os.InputLimit;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;

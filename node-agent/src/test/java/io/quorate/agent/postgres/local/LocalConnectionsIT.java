@@ -2,13 +2,13 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.feature.upgrade.UpgradeRun;
+import io.quorate.agent.feature.upgrade.model.Replacement;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.config.HbaText;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.agent.upgrade.UpgradeRun;
-import io.quorate.agent.upgrade.model.Replacement;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.PostgresSettings;
 import io.quorate.consensus.model.SettingsVersion;

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.local;
 
-import io.quorate.agent.postgres.PostgresServerContract;
-import io.quorate.agent.postgres.ServersUnderTest;
+import io.quorate.agent.core.server.PostgresServerContract;
+import io.quorate.agent.core.server.ServersUnderTest;
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 

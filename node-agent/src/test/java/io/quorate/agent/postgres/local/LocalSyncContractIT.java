@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.local;
 
-import io.quorate.agent.postgres.ServersUnderTest;
-import io.quorate.agent.postgres.SyncContract;
+import io.quorate.agent.core.server.ServersUnderTest;
+import io.quorate.agent.core.server.SyncContract;
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 

@@ -2,8 +2,8 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.core.server.ActionResult;
 import io.quorate.agent.os.FileOwner;
-import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin.Boundary;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.needs.Requires;

@@ -2,11 +2,11 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.observation.ReceiverState;
-import io.quorate.agent.observation.ServerObservation;
-import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.core.observation.ReceiverState;
+import io.quorate.agent.core.observation.ServerObservation;
+import io.quorate.agent.core.observation.ServerProcess;
+import io.quorate.agent.core.server.Promoted;
 import io.quorate.agent.os.StandInServer;
-import io.quorate.agent.postgres.Promoted;
 import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.consensus.model.Epoch;

@@ -2,11 +2,11 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.fencing.Guard;
-import io.quorate.agent.fencing.GuardProcesses;
-import io.quorate.agent.fencing.StandingFence;
-import io.quorate.agent.observation.ServerObservation;
-import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.core.fencing.Guard;
+import io.quorate.agent.core.fencing.GuardProcesses;
+import io.quorate.agent.core.fencing.StandingFence;
+import io.quorate.agent.core.observation.ServerObservation;
+import io.quorate.agent.core.observation.ServerProcess;
 import io.quorate.agent.os.BootId;
 import io.quorate.agent.os.ProcUptimeClock;
 import io.quorate.agent.os.StandInServer;

@@ -2,10 +2,10 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.core.server.PostgresServer;
+import io.quorate.agent.core.server.ServersUnderTest;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.os.StandInServer;
-import io.quorate.agent.postgres.PostgresServer;
-import io.quorate.agent.postgres.ServersUnderTest;
-import io.quorate.agent.postgres.Upstream;
 import io.quorate.consensus.model.Lsn;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;

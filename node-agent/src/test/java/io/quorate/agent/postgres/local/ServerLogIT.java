@@ -2,10 +2,10 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.core.server.ServerError;
+import io.quorate.agent.core.server.ServerLogConfig;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
-import io.quorate.agent.postgres.ServerError;
-import io.quorate.agent.postgres.ServerLogConfig;
 import io.quorate.agent.postgres.datadir.FormerServerLog;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.ServerLog;

@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.local;
 
-import io.quorate.agent.postgres.ServerConfig;
+import io.quorate.agent.core.server.ServerConfig;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

@@ -2,13 +2,13 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.observation.DataDirectory;
-import io.quorate.agent.observation.ServerObservation;
-import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.core.observation.DataDirectory;
+import io.quorate.agent.core.observation.ServerObservation;
+import io.quorate.agent.core.observation.ServerProcess;
+import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.Promoted;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.StandInServer;
-import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.Promoted;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;

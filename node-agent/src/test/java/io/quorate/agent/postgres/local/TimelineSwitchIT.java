@@ -2,8 +2,8 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.observation.ServerObservation;
-import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.core.observation.ServerObservation;
+import io.quorate.agent.core.observation.ServerProcess;
 import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.consensus.model.Epoch;

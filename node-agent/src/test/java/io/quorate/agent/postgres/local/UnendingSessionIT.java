@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.as;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
-import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.core.observation.ServerProcess;
 import io.quorate.agent.os.StandInServer;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.SyncSet;

@@ -2,9 +2,9 @@ package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.core.server.ActionResult;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
-import io.quorate.agent.postgres.ActionResult;
 import io.quorate.consensus.needs.Needs;
 import java.io.IOException;
 import java.nio.file.Files;

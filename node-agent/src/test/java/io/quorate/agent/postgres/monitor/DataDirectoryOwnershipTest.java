@@ -3,7 +3,7 @@ package io.quorate.agent.postgres.monitor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.agent.fencing.StandingFence;
+import io.quorate.agent.core.fencing.StandingFence;
 import io.quorate.agent.os.DataDirectoryProcesses;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileOwner;

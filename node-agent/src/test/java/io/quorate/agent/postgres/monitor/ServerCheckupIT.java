@@ -3,8 +3,8 @@ package io.quorate.agent.postgres.monitor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.agent.core.server.ServerStatistics;
 import io.quorate.agent.os.StandInServer;
-import io.quorate.agent.postgres.ServerStatistics;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import java.io.IOException;

@@ -1,23 +1,23 @@
 package io.quorate.agent.postgres.monitor;
 
-import static io.quorate.agent.observation.HealthCondition.CERTIFICATE_INVALID;
-import static io.quorate.agent.observation.HealthCondition.CHECK_FAILED;
-import static io.quorate.agent.observation.HealthCondition.COMMITS_WAIT;
-import static io.quorate.agent.observation.HealthCondition.CONFIGURATION_INVALID;
-import static io.quorate.agent.observation.HealthCondition.CONNECTIONS_EXHAUSTED;
-import static io.quorate.agent.observation.HealthCondition.CONNECTIONS_REFUSED;
-import static io.quorate.agent.observation.HealthCondition.MULTIXACT_LIMIT;
-import static io.quorate.agent.observation.HealthCondition.READ_ONLY;
-import static io.quorate.agent.observation.HealthCondition.REPLAY_STALLED;
-import static io.quorate.agent.observation.HealthCondition.VOLUME_FULL;
-import static io.quorate.agent.observation.HealthCondition.WRAPAROUND_NEAR;
-import static io.quorate.agent.observation.HealthCondition.XID_LIMIT;
+import static io.quorate.agent.core.observation.HealthCondition.CERTIFICATE_INVALID;
+import static io.quorate.agent.core.observation.HealthCondition.CHECK_FAILED;
+import static io.quorate.agent.core.observation.HealthCondition.COMMITS_WAIT;
+import static io.quorate.agent.core.observation.HealthCondition.CONFIGURATION_INVALID;
+import static io.quorate.agent.core.observation.HealthCondition.CONNECTIONS_EXHAUSTED;
+import static io.quorate.agent.core.observation.HealthCondition.CONNECTIONS_REFUSED;
+import static io.quorate.agent.core.observation.HealthCondition.MULTIXACT_LIMIT;
+import static io.quorate.agent.core.observation.HealthCondition.READ_ONLY;
+import static io.quorate.agent.core.observation.HealthCondition.REPLAY_STALLED;
+import static io.quorate.agent.core.observation.HealthCondition.VOLUME_FULL;
+import static io.quorate.agent.core.observation.HealthCondition.WRAPAROUND_NEAR;
+import static io.quorate.agent.core.observation.HealthCondition.XID_LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.agent.observation.HealthCondition;
-import io.quorate.agent.observation.HealthIssue;
-import io.quorate.agent.observation.HealthReport;
+import io.quorate.agent.core.observation.HealthCondition;
+import io.quorate.agent.core.observation.HealthIssue;
+import io.quorate.agent.core.observation.HealthReport;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
 import io.quorate.agent.os.StandInServer;

@@ -2,11 +2,11 @@ package io.quorate.agent.postgres.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.observation.Replication;
-import io.quorate.agent.observation.ServerObservation;
-import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.core.observation.Replication;
+import io.quorate.agent.core.observation.ServerObservation;
+import io.quorate.agent.core.observation.ServerProcess;
+import io.quorate.agent.core.server.ResponseTimeouts;
 import io.quorate.agent.os.StandInServer;
-import io.quorate.agent.postgres.ResponseTimeouts;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import io.quorate.common.ProblemCode;

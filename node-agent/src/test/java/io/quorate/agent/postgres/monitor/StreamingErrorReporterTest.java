@@ -2,11 +2,11 @@ package io.quorate.agent.postgres.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.observation.Observations;
-import io.quorate.agent.observation.ReceiverState;
-import io.quorate.agent.observation.ServerObservation;
-import io.quorate.agent.observation.ServerProcess;
-import io.quorate.agent.postgres.ServerLogConfig;
+import io.quorate.agent.core.observation.Observations;
+import io.quorate.agent.core.observation.ReceiverState;
+import io.quorate.agent.core.observation.ServerObservation;
+import io.quorate.agent.core.observation.ServerProcess;
+import io.quorate.agent.core.server.ServerLogConfig;
 import io.quorate.agent.postgres.datadir.Problems;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.ServerLog;

@@ -2,7 +2,7 @@ package io.quorate.agent.postgres.progress;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.core.server.ActionResult;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import io.quorate.common.Remark;

@@ -3,11 +3,11 @@ package io.quorate.agent.postgres.rejoin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.agent.observation.ServerObservation;
+import io.quorate.agent.core.observation.ServerObservation;
+import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
-import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.local.TakenSenders;
 import io.quorate.agent.postgres.local.TestServer;

@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.core.server.ActionResult;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin.Boundary;
 import java.util.concurrent.CountDownLatch;

@@ -3,8 +3,8 @@ package io.quorate.agent.postgres.rejoin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.agent.observation.HealthCondition;
-import io.quorate.agent.observation.MissingData;
+import io.quorate.agent.core.observation.HealthCondition;
+import io.quorate.agent.core.observation.MissingData;
 import io.quorate.agent.os.FileTree;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin.Boundary;

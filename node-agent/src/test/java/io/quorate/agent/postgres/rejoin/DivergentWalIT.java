@@ -2,9 +2,9 @@ package io.quorate.agent.postgres.rejoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.observation.DataDirectory;
-import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.ActionResult.Extent;
+import io.quorate.agent.core.observation.DataDirectory;
+import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.ActionResult.Extent;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin.Boundary;
 import io.quorate.agent.postgres.local.LocalPostgresServer;
 import io.quorate.agent.postgres.local.TestServer;

@@ -4,7 +4,7 @@ import static io.quorate.agent.postgres.rejoin.RejoinedPair.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.agent.postgres.ActionResult;
+import io.quorate.agent.core.server.ActionResult;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin.Boundary;
 import io.quorate.agent.postgres.health.KnownDamage;

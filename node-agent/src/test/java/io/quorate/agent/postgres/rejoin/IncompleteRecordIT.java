@@ -2,8 +2,8 @@ package io.quorate.agent.postgres.rejoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.observation.UpstreamAnswer.Verdict;
-import io.quorate.agent.postgres.RejoinSteps;
+import io.quorate.agent.core.observation.UpstreamAnswer.Verdict;
+import io.quorate.agent.core.server.RejoinSteps;
 import io.quorate.agent.postgres.local.StallingRelay;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;

@@ -3,10 +3,10 @@ package io.quorate.agent.postgres.rejoin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.Rebuilder;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.StandInServer;
-import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.Rebuilder;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;

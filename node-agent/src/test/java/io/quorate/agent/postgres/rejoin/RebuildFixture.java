@@ -1,10 +1,10 @@
 package io.quorate.agent.postgres.rejoin;
 
-import io.quorate.agent.decision.operator.TestCluster;
-import io.quorate.agent.observation.ClusterView;
-import io.quorate.agent.peer.StatusBuilder;
-import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.Promoted;
+import io.quorate.agent.core.decision.operator.TestCluster;
+import io.quorate.agent.core.observation.ClusterView;
+import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.Promoted;
+import io.quorate.agent.network.peer.StatusBuilder;
 import io.quorate.agent.postgres.archive.BackedUpServer;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.ServerFiles;

@@ -3,9 +3,9 @@ package io.quorate.agent.postgres.rejoin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
-import io.quorate.agent.observation.ClusterView;
-import io.quorate.agent.postgres.Promoted;
-import io.quorate.agent.settings.NodeSettings;
+import io.quorate.agent.core.observation.ClusterView;
+import io.quorate.agent.core.server.Promoted;
+import io.quorate.agent.feature.settings.NodeSettings;
 import io.quorate.common.CloneOptions;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;

@@ -2,15 +2,15 @@ package io.quorate.agent.postgres.rejoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.backup.HostileSettings;
-import io.quorate.agent.fencing.StandingFence;
-import io.quorate.agent.observation.DataDirectory;
-import io.quorate.agent.observation.ServerObservation;
-import io.quorate.agent.observation.ServerProcess;
+import io.quorate.agent.core.fencing.StandingFence;
+import io.quorate.agent.core.observation.DataDirectory;
+import io.quorate.agent.core.observation.ServerObservation;
+import io.quorate.agent.core.observation.ServerProcess;
+import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.ServerError;
+import io.quorate.agent.feature.backup.HostileSettings;
 import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.os.ProgramRun;
-import io.quorate.agent.postgres.ActionResult;
-import io.quorate.agent.postgres.ServerError;
 import io.quorate.agent.postgres.local.StallingRelay;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;

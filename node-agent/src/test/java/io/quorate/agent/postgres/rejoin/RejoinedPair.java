@@ -2,8 +2,8 @@ package io.quorate.agent.postgres.rejoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.core.server.ActionResult;
 import io.quorate.agent.os.ProgramRun;
-import io.quorate.agent.postgres.ActionResult;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;

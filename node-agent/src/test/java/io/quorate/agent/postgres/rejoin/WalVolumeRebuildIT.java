@@ -2,10 +2,10 @@ package io.quorate.agent.postgres.rejoin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.backup.model.RestorePoint;
-import io.quorate.agent.backup.model.StanzaUse;
-import io.quorate.agent.backup.restore.FreshRestore;
-import io.quorate.agent.postgres.InitdbConfig;
+import io.quorate.agent.core.server.InitdbConfig;
+import io.quorate.agent.feature.backup.model.RestorePoint;
+import io.quorate.agent.feature.backup.model.StanzaUse;
+import io.quorate.agent.feature.backup.restore.FreshRestore;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.consensus.model.Epoch;
 import java.io.IOException;

@@ -2,8 +2,8 @@ package io.quorate.agent.postgres.rewind;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.core.server.ServerError;
 import io.quorate.agent.os.ProgramRun;
-import io.quorate.agent.postgres.ServerError;
 import io.quorate.consensus.model.NodeId;
 import org.junit.jupiter.api.Test;
 

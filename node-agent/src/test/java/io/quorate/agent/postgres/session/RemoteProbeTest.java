@@ -2,8 +2,8 @@ package io.quorate.agent.postgres.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.postgres.PortProber;
-import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.core.server.PortProber;
+import io.quorate.agent.core.server.Upstream;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;

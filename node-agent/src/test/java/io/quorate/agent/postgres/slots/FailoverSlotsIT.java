@@ -2,14 +2,14 @@ package io.quorate.agent.postgres.slots;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.decision.operator.TestCluster;
-import io.quorate.agent.observation.SlotReport;
-import io.quorate.agent.observation.SlotReport.Status;
+import io.quorate.agent.core.decision.operator.TestCluster;
+import io.quorate.agent.core.observation.SlotReport;
+import io.quorate.agent.core.observation.SlotReport.Status;
+import io.quorate.agent.feature.settings.NodeSettings;
 import io.quorate.agent.os.StandInServer;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
-import io.quorate.agent.settings.NodeSettings;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.PermanentSlot;

@@ -2,8 +2,8 @@ package io.quorate.agent.postgres.slots;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.decision.operator.TestCluster;
-import io.quorate.agent.observation.SlotReport;
+import io.quorate.agent.core.decision.operator.TestCluster;
+import io.quorate.agent.core.observation.SlotReport;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import io.quorate.consensus.model.Epoch;

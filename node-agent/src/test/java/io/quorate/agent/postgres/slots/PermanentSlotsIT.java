@@ -2,14 +2,14 @@ package io.quorate.agent.postgres.slots;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.agent.decision.operator.TestCluster;
-import io.quorate.agent.observation.SlotReport;
-import io.quorate.agent.postgres.Upstream;
+import io.quorate.agent.core.decision.operator.TestCluster;
+import io.quorate.agent.core.observation.SlotReport;
+import io.quorate.agent.core.server.Upstream;
+import io.quorate.agent.feature.settings.NodeSettings;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import io.quorate.agent.postgres.session.ServerSession;
-import io.quorate.agent.settings.NodeSettings;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.PermanentSlot;

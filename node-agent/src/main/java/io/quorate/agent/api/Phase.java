@@ -1,4 +1,0 @@
-package io.quorate.agent.api;
-
-/** One step of a switchover, as reported to the operator. */
-record Phase(String name, String detail) {}

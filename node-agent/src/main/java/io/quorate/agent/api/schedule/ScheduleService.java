@@ -1,0 +1,68 @@
+package io.quorate.agent.api.schedule;
+
+import io.grpc.stub.StreamObserver;
+import io.quorate.agent.api.grpc.CheckCalls;
+import io.quorate.agent.core.events.Journal;
+import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.network.peer.PeerChannels;
+import io.quorate.agent.network.rpc.ClusterViews;
+import io.quorate.agent.network.rpc.GrpcResponses;
+import io.quorate.agent.network.rpc.OperatorCommands;
+import io.quorate.agent.os.Scheduler;
+import io.quorate.agent.os.Task;
+import io.quorate.consensus.log.ClusterLog;
+import io.quorate.consensus.log.Proposals;
+import io.quorate.consensus.model.NodeId;
+import io.quorate.proto.v1.AddScheduledRequest;
+import io.quorate.proto.v1.CancelScheduledRequest;
+import io.quorate.proto.v1.ScheduleEntry;
+import io.quorate.proto.v1.ScheduleServiceGrpc;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/** Serves the calls that change the schedule, and starts the task that carries it out. */
+public final class ScheduleService extends ScheduleServiceGrpc.ScheduleServiceImplBase {
+
+    private final ScheduleCalls calls;
+
+    private ScheduleService(ScheduleCalls calls) {
+        this.calls = calls;
+    }
+
+    /** Creates the service and starts its thread. */
+    public static ScheduleService start(
+            Scheduler scheduler,
+            NodeId self,
+            ClusterLog log,
+            ClusterViews views,
+            Proposals proposals,
+            Journal journal,
+            CheckCalls checks,
+            PeerChannels channels,
+            Supplier<CompletableFuture<? extends ActionResult<?>>> restart) {
+        Surveys surveys = new Surveys(self, checks, channels);
+        ScheduleRunner runner =
+                new ScheduleRunner(self, views, proposals, journal, surveys::take, restart, System::nanoTime);
+        scheduler.start(Task.SCHEDULE, () -> {
+            runner.run();
+            return log.applied().state().schedule().unfinished().isEmpty();
+        });
+        return new ScheduleService(new ScheduleCalls(views, new OperatorCommands(log, journal), surveys::take));
+    }
+
+    @Override
+    public void addScheduled(AddScheduledRequest request, StreamObserver<ScheduleEntry> reply) {
+        GrpcResponses.send(
+                reply,
+                "AddScheduled",
+                CompletableFuture.completedFuture(request).thenCompose(calls::add));
+    }
+
+    @Override
+    public void cancelScheduled(CancelScheduledRequest request, StreamObserver<ScheduleEntry> reply) {
+        GrpcResponses.send(
+                reply,
+                "CancelScheduled",
+                CompletableFuture.completedFuture(request).thenCompose(calls::cancel));
+    }
+}

@@ -1,0 +1,122 @@
+package io.quorate.agent.app.cli;
+
+import io.quorate.agent.config.AgentConfig;
+import io.quorate.agent.config.AgentConfig.PostgresConfig;
+import io.quorate.agent.config.AgentExit;
+import io.quorate.agent.config.ConnectionString;
+import io.quorate.agent.config.LoadedConfig;
+import io.quorate.agent.config.PostgresBinaries;
+import io.quorate.agent.feature.standbycluster.SourceCheck;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/**
+ * Implements {@code quorate-agent adopt-check}, which reports what adopting an existing data directory would change.
+ */
+@Command(
+        name = AdoptCheckCommand.NAME,
+        description =
+                "Show what adopting the data directory postgres.data would break or change, or why it cannot be adopted. This command changes nothing, and the server may keep running. Run it as the server's user or as root.",
+        mixinStandardHelpOptions = true,
+        footer = {"  quorate-agent adopt-check", "  quorate-agent adopt-check --source host=db1,db2,db3"})
+final class AdoptCheckCommand implements Callable<Integer> {
+    static final String NAME = "adopt-check";
+
+    private final CliContext context;
+
+    @Mixin
+    private ConfigOption config = new ConfigOption();
+
+    @Option(
+            names = "--all",
+            description =
+                    "Also list what needs no action, including every parameter and rule that becomes cluster-wide.")
+    private boolean isComplete;
+
+    @Option(
+            names = "--source",
+            paramLabel = "CONNINFO",
+            description =
+                    "Instead, show what these hosts need before 'init --source' can follow them, and what is not copied. Name a superuser (default: postgres), and give its password in PGPASSWORD. No configuration file is needed.")
+    private @Nullable String source;
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    AdoptCheckCommand(CliContext context) {
+        this.context = context;
+    }
+
+    @Override
+    public Integer call() throws InterruptedException {
+        if (source != null) {
+            return checkSource(source).code();
+        }
+        PrintWriter err = spec.commandLine().getErr();
+        Optional<AgentConfig> loaded = config.read(context.environment(), err).map(LoadedConfig::config);
+        if (loaded.isEmpty()) {
+            return AgentExit.CONFIGURATION.code();
+        }
+        if (loaded.get().postgres().isEmpty()) {
+            err.println("kind: " + loaded.get().node() + " is a witness and has no data directory to adopt");
+            return AgentExit.CONFIGURATION.code();
+        }
+        if (loaded.get().postgres().flatMap(PostgresConfig::binaries).isEmpty()) {
+            err.println(
+                    "postgres.binaries: could not find the PostgreSQL programs; run 'quorate-agent check --machine' for details");
+            return AgentExit.PRECONDITION.code();
+        }
+        List<String> arguments = new ArrayList<>(List.of(
+                NAME,
+                "--config",
+                config.path(context.environment()).toAbsolutePath().toString()));
+        if (isComplete) {
+            arguments.add("--all");
+        }
+        try {
+            Optional<Integer> exitCodeAsOwner = RunAsOwner.runForConfigured(
+                    loaded.get().toServerSettings().data(), config.path(context.environment()), arguments, err);
+            return exitCodeAsOwner.isPresent()
+                    ? exitCodeAsOwner.get()
+                    : context.dataDirectories()
+                            .checkAdoption(loaded.get(), isComplete)
+                            .print(spec);
+        } catch (IOException e) {
+            err.println("run this command as the owner of the data directory or as root (" + e + ")");
+            return AgentExit.PRECONDITION.code();
+        }
+    }
+
+    private AgentExit checkSource(String conninfo) throws InterruptedException {
+        SourceCheck check;
+        try {
+            ConnectionString parsed = ConnectionString.parse(conninfo);
+            check = new SourceCheck(
+                    parsed.toSource("", ""),
+                    parsed.value("user").orElse("postgres"),
+                    parsed.value("password").orElse(context.environment().getOrDefault("PGPASSWORD", "")),
+                    PostgresBinaries.ofThisMachine(context.environment()).findDefault());
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), "--source: " + e.getMessage(), e);
+        }
+        try {
+            SourceCheck.Report report = check.run();
+            report.lines().forEach(spec.commandLine().getOut()::println);
+            return report.isReady() ? AgentExit.OK : AgentExit.PRECONDITION;
+        } catch (IOException e) {
+            spec.commandLine().getErr().println("could not check this host: " + e.getMessage());
+            return AgentExit.PRECONDITION;
+        }
+    }
+}

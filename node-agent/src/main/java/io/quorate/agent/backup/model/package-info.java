@@ -1,5 +1,0 @@
-/** The values that describe backups, the repository and recovery targets. */
-@NullMarked
-package io.quorate.agent.backup.model;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Restores a backup into a new data directory, for a running cluster or for a new one. */
-@NullMarked
-package io.quorate.agent.backup.restore;
-
-import org.jspecify.annotations.NullMarked;

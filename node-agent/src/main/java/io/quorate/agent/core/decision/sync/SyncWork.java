@@ -1,0 +1,30 @@
+package io.quorate.agent.core.decision.sync;
+
+/**
+ * The work that a primary has to do on its set of synchronous standbys.
+ *
+ * @param step the next safe step
+ * @param isUnsettled whether a Raft command about the standbys may still be applied; its outcome must be determined
+ *     before anything else is done
+ * @param mayAdmitClients whether enough standbys have confirmed the recovered WAL that no data visible to clients can
+ *     be lost
+ * @param mustGiveWay whether the primary must stop instead of dropping its standbys, because they cannot reach it
+ */
+public record SyncWork(SyncStep step, boolean isUnsettled, boolean mayAdmitClients, boolean mustGiveWay) {
+    /** Creates the work of a node that remains the primary. */
+    public SyncWork(SyncStep step, boolean isUnsettled, boolean mayAdmitClients) {
+        this(step, isUnsettled, mayAdmitClients, false);
+    }
+
+    /** The value for a node that is not the primary. */
+    public static final SyncWork NONE = new SyncWork(new SyncStep.Keep(), false, false);
+
+    /** Returns true if an action is required. Waiting for confirmations does not count as an action. */
+    public boolean isDue() {
+        return isUnsettled || !(step instanceof SyncStep.Keep || isAwaiting());
+    }
+
+    public boolean isAwaiting() {
+        return step instanceof SyncStep.AwaitConfirmation;
+    }
+}

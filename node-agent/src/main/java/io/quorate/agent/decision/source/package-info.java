@@ -1,5 +1,0 @@
-/** Decides which source host a standby cluster follows, and whether a cluster may be promoted or demoted. */
-@NullMarked
-package io.quorate.agent.decision.source;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Returns a data directory to the operator as an ordinary PostgreSQL data directory. */
-@NullMarked
-package io.quorate.agent.detach;
-
-import org.jspecify.annotations.NullMarked;

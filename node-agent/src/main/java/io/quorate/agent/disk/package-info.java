@@ -1,5 +1,0 @@
-/** Keeps disk space available for the Raft log and the state files when other programs fill the volume. */
-@NullMarked
-package io.quorate.agent.disk;
-
-import org.jspecify.annotations.NullMarked;

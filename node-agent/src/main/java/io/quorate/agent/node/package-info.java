@@ -1,5 +1,0 @@
-/** The parts from which the composition root builds a running node, and the steps of its shutdown. */
-@NullMarked
-package io.quorate.agent.node;
-
-import org.jspecify.annotations.NullMarked;

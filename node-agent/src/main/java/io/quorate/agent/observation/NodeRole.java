@@ -1,9 +1,0 @@
-package io.quorate.agent.observation;
-
-/** The role that a node reports for itself. */
-public enum NodeRole {
-    UNKNOWN,
-    PRIMARY,
-    STANDBY,
-    WITNESS
-}

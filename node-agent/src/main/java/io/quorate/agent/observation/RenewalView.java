@@ -1,9 +1,0 @@
-package io.quorate.agent.observation;
-
-/** The state of this node's lease renewals. */
-public enum RenewalView {
-    NOT_DUE,
-    DUE,
-    /** A renewal has been sent and has no response yet, and the next one is not due. */
-    IN_FLIGHT
-}

@@ -1,4 +1,0 @@
-package io.quorate.agent.observation;
-
-/** How fast a standby has received and replayed WAL in the last few seconds, in bytes per second. */
-public record WalRates(long received, long replayed) {}

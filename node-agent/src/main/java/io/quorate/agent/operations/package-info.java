@@ -1,5 +1,0 @@
-/** The registry of the operations that this agent is running, such as a restore or a backup. */
-@NullMarked
-package io.quorate.agent.operations;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The background tasks that keep replication slots, WAL archiving and the server in line with the cluster state. */
-@NullMarked
-package io.quorate.agent.reconcile;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The building blocks of gRPC handlers: request validation, error statuses and response streams. */
-@NullMarked
-package io.quorate.agent.rpc;
-
-import org.jspecify.annotations.NullMarked;

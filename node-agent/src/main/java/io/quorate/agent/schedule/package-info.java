@@ -1,5 +1,0 @@
-/** Accepts scheduled switchovers and restarts, and carries them out when they are due. */
-@NullMarked
-package io.quorate.agent.schedule;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Connects a standby cluster to its source, and serves its promotion and demotion. */
-@NullMarked
-package io.quorate.agent.source;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Collects and redacts a node's part of a support bundle. */
-@NullMarked
-package io.quorate.agent.support;
-
-import org.jspecify.annotations.NullMarked;

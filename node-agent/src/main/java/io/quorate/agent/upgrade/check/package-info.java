@@ -1,5 +1,0 @@
-/** Checks whether a major upgrade or its rollback can succeed, and reports what would stop working. */
-@NullMarked
-package io.quorate.agent.upgrade.check;
-
-import org.jspecify.annotations.NullMarked;

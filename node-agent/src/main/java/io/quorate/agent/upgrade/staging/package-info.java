@@ -1,5 +1,0 @@
-/** Manages the new and the retained data directories during an upgrade or a restore. */
-@NullMarked
-package io.quorate.agent.upgrade.staging;
-
-import org.jspecify.annotations.NullMarked;

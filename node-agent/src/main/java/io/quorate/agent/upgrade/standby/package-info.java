@@ -1,5 +1,0 @@
-/** Upgrades a standby with hard links to its own relation files, for {@code upgrade-server --keep-standbys}. */
-@NullMarked
-package io.quorate.agent.upgrade.standby;
-
-import org.jspecify.annotations.NullMarked;

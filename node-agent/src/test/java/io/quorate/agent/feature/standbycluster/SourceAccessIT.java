@@ -1,0 +1,423 @@
+package io.quorate.agent.feature.standbycluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.agent.config.ConnectionString;
+import io.quorate.agent.core.decision.standbycluster.SourceHost;
+import io.quorate.agent.core.decision.standbycluster.SourceHost.Cause;
+import io.quorate.agent.core.server.ServerConfig;
+import io.quorate.agent.core.server.Upstream;
+import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.postgres.config.HbaText;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.local.TestServer;
+import io.quorate.agent.postgres.local.TestServers;
+import io.quorate.agent.postgres.repair.NodeRoles;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.session.ServerSessions;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.PostgresSettings;
+import io.quorate.consensus.model.SettingsVersion;
+import io.quorate.consensus.model.Source;
+import io.quorate.consensus.model.SourceLogin;
+import io.quorate.consensus.model.SourceServer;
+import io.quorate.consensus.model.StandbyCluster;
+import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests a node that follows a plain server with TLS, whose pg_hba.conf is outside the data directory. */
+@Tag("slow")
+@Tag("sites")
+class SourceAccessIT {
+    private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
+    private static final String PASSWORD = TestServers.REPLICATION_PASSWORD;
+    private static final String NODES = "host replication,postgres quorate_replication all ";
+    private static final String ADMIN = "hostssl all postgres 127.0.0.1/32 scram-sha-256\n";
+
+    private final TestServers servers = TestServers.encrypted(3);
+    private final TestServer plain = servers.node(0);
+    private final TestServer node = servers.node(1);
+    private final Path home = plain.settings().data().resolveSibling("");
+    private final String address = "localhost:" + plain.settings().port();
+    private final SourceAccess access = new SourceAccess(node.server().context());
+
+    SourceAccessIT() throws IOException {}
+
+    @BeforeEach
+    void startSource() throws SQLException {
+        shell("""
+    certificate() { openssl ecparam -genkey -name prime256v1 -out $1.key; openssl req -x509 -key $1.key -subj /CN=$2 -out $1.crt; }
+    certificate server localhost; certificate client quorate_replication; certificate other other
+    cat client.crt other.crt >clients.crt
+    initdb -N -E UTF8 -U postgres -A trust data
+    printf 'local all all trust\\n%s' >hba
+    pg_ctl start -D data -l log -o "-h 127.0.0.1 -k $PWD --hba_file=$PWD/hba --wal_level=logical --wal_log_hints=on --wal_keep_size=1GB \
+        --ssl=on --ssl_cert_file=$PWD/server.crt --ssl_key_file=$PWD/server.key --ssl_ca_file=$PWD/clients.crt --password_encryption=scram-sha-256"
+    psql -c "ALTER ROLE postgres PASSWORD 'admin'"
+    """.formatted(ADMIN));
+        try (ServerSession admin = admin()) {
+            for (String statement : NodeRoles.statementsForSource(admin)) {
+                admin.execute(
+                        statement.endsWith(";")
+                                ? statement
+                                : "ALTER ROLE quorate_replication PASSWORD '" + PASSWORD + "'");
+            }
+            admin.execute(
+                    "CREATE ROLE \"the staff\"; CREATE ROLE anna LOGIN PASSWORD 'admin' IN ROLE \"the staff\"; CREATE ROLE bob LOGIN PASSWORD 'admin' IN ROLE anna");
+        }
+    }
+
+    @AfterEach
+    void remove() throws IOException {
+        servers.close();
+    }
+
+    @Test
+    void a_new_node_and_its_later_clones_admit_only_the_clients_of_the_source() throws Exception {
+        rules(
+                NODES
+                        + "scram-sha-256\nhost all bob all radius radiusservers=127.0.0.1 radiussecrets=hidden\nhost all +\"the staff\" 127.0.0.0/8 md5");
+        shell("psql -c 'REVOKE ALL ON FUNCTION pg_hba_file_rules() FROM quorate_replication'");
+        ClusterState state = follow(source(""));
+        assertThat(admitted(node)).isEmpty();
+        assertThat(problems(state)).contains("source_rules_missing", "GRANT EXECUTE");
+
+        shell("psql -c 'GRANT ALL ON FUNCTION pg_hba_file_rules() TO quorate_replication'");
+        assertThat(problems(state)).doesNotContain("source");
+        List<String> expected = List.of("postgres require", "anna disable");
+        servers.await(
+                () -> admitted(node).equals(expected), () -> admitted(node).toString());
+        assertThat(node.server().context().problems().all().toString())
+                .contains("source's: ", "wal_level", "bob all radius")
+                .doesNotContain("hidden");
+
+        rules(NODES + "scram-sha-256");
+        assertThat(problems(state)).contains("access_wider_than_source", "the staff");
+
+        List<String> unused = node.upkeep().reconcile(false, LIMIT);
+        node.done(node.server().stopFast(LIMIT));
+        node.done(node.restartAgent().startFenced(LIMIT));
+        servers.promote(node, 5);
+        servers.makeStandby(servers.node(2), node);
+        assertThat(admitted(servers.node(2))).isEqualTo(expected);
+    }
+
+    @Test
+    void an_existing_node_keeps_its_rules_and_gets_a_problem_until_they_are_replaced() throws Exception {
+        rules(NODES + "scram-sha-256");
+        Files.writeString(node.settings().userHba(), HbaText.DEFAULT_LINES);
+        ClusterState state = follow(source(""));
+        shell("psql -c 'REVOKE ALL ON FUNCTION pg_hba_file_rules() FROM quorate_replication'");
+        assertThat(problems(state)).contains("access_wider_than_source", "every role from every address");
+        shell("psql -c 'GRANT ALL ON FUNCTION pg_hba_file_rules() TO quorate_replication'");
+        assertThat(problems(state)).contains("access_wider_than_source", "'host all all all scram-sha-256'");
+        assertThat(admitted(node)).contains("postgres disable");
+
+        ClusterState promoted = state.change()
+                .standby(Optional.of(new StandbyCluster(StandbyCluster.Phase.PROMOTED, source(""), Epoch.NONE)))
+                .build();
+        assertThat(problems(promoted)).contains("access_wider_than_source", "former source");
+
+        Files.delete(node.settings().userHba());
+        assertThat(problems(state)).doesNotContain("source");
+        servers.await(
+                () -> admitted(node).equals(List.of("postgres require")),
+                () -> admitted(node).toString());
+    }
+
+    @Test
+    void the_source_is_verified_and_gets_a_client_certificate() throws Exception {
+        rules(NODES.replace("host", "hostssl") + "scram-sha-256 clientcert=verify-full");
+        String client = " sslcert=~/client.crt sslkey=~/client.key";
+        String verified = "sslmode=verify-full sslrootcert=~/server.crt" + client;
+        assertThat(check("")).contains("add sslcert and sslkey").doesNotContain("is ready");
+        assertThat(check(client.replace("client", "other")))
+                .contains("sslcert has \"other\"")
+                .doesNotContain("is ready");
+        assertThat(check(verified)).contains("is ready");
+
+        assertThat(probe(verified.replace("server", "other"))).contains("is running", "SSL error");
+        assertThat(probe(verified.replace("server", "absent"))).contains("was not checked", "absent.crt");
+        assertThat(probe(verified + " host=127.0.0.1")).contains("could not be verified");
+        assertThat(probe(verified + " host=127.0.0.1 sslmode=verify-ca")).contains("is a primary");
+        assertThat(probe("sslmode=require" + client)).contains("is a primary");
+        shell("chmod 644 client.key");
+        assertThat(probe(verified)).contains("chmod 600");
+        shell("chmod 600 client.key");
+
+        rules(NODES.replace("host", "hostssl") + "cert");
+        assertThat(check("sslmode=require" + client)).contains("has the method cert");
+        assertThat(problems(follow(source(verified)))).doesNotContain("source");
+        assertThat(node.query("SHOW primary_conninfo").get(0)).contains("sslmode=verify-full");
+    }
+
+    @Test
+    void only_a_verified_an_allowed_or_an_earlier_source_gets_the_password_in_clear_text() throws Exception {
+        rules(NODES + "password");
+        assertThat(probe("")).contains("asks for the password in clear text");
+        assertThat(check("")).contains("has the method password");
+        assertThat(SourcePreflight.supportsTls(source(""), PASSWORD)).isFalse();
+        for (String options : List.of(
+                "allow_cleartext=true",
+                "allow_cleartext=true sslmode=require",
+                "sslmode=verify-ca sslrootcert=~/server.crt")) {
+            assertThat(probe(options)).contains("is a primary");
+        }
+        Source earlier = source("").with(SourceLogin.UNSPECIFIED);
+        try (SourceProbe probe = new SourceProbe(earlier, PASSWORD, LIMIT)) {
+            assertThat(probe.ask(List.of(), false).get(0).describe()).contains("is a primary");
+            assertThat(probe.askingForClearText()).containsExactly(address);
+        }
+        follow(earlier);
+
+        boolean hasRequireAuth =
+                DataDirectoryProbe.majorVersion(node.settings().data()).orElseThrow() >= 16;
+        node.done(node.server()
+                .follow(
+                        Upstream.ofSource(source(hasRequireAuth ? "" : "sslmode=require"), address, new Epoch(2)),
+                        LIMIT));
+        servers.await(
+                () -> node.log()
+                        .contains(hasRequireAuth ? "requested a cleartext password" : "channel binding required"),
+                () -> "the WAL receiver withholds the password");
+    }
+
+    @Test
+    void the_settings_commands_admit_no_further_clients_and_a_silent_host_does_not_prevent_tls() throws Exception {
+        rules(NODES + "md5\nhost all all 0.0.0.0/0 reject\nhost all anna all md5");
+        assertThat(check("")).contains("would change their order").doesNotContain("anna");
+        assertThat(SourcePreflight.supportsTls(
+                        source("host=localhost,localhost port="
+                                + plain.settings().port() + ","
+                                + node.settings().port()),
+                        PASSWORD))
+                .isTrue();
+
+        rules(NODES + "md5\nhostssl all anna all trust\nhostnossl all bob all reject\nhost all all all md5");
+        shell("pg_ctl restart -D data -l log -o \"-h 127.0.0.1 -k $PWD --hba_file=$PWD/hba\"");
+        assertThat(check("")).contains("'host all bob all reject'").doesNotContain("anna");
+    }
+
+    @Test
+    void only_a_host_that_does_not_answer_counts_as_silent() throws Exception {
+        assertThat(cause("")).as("no rule").isEqualTo(Cause.ERROR);
+        rules("host postgres quorate_replication all md5");
+        assertThat(cause("")).as("no rule for replication").isEqualTo(Cause.ERROR);
+        rules(NODES + "md5");
+        assertThat(cause("sslmode=verify-full sslrootcert=~/server.crt host=127.0.0.1"))
+                .isEqualTo(Cause.ERROR);
+        assertThat(cause("sslmode=verify-full sslrootcert=~/other.crt")).isEqualTo(Cause.ERROR);
+        assertThat(cause("sslrootcert=~/absent sslmode=verify-ca")).isEqualTo(Cause.ERROR);
+        shell("psql -c \"ALTER ROLE quorate_replication PASSWORD 'changed'\"");
+        assertThat(cause("")).isEqualTo(Cause.ERROR);
+        shell("pg_ctl stop -D data");
+        assertThat(cause("")).isEqualTo(Cause.SILENT);
+    }
+
+    @Test
+    void the_check_names_subscriptions_and_what_would_break_a_clone() throws Exception {
+        rules(NODES + "md5");
+        shell("""
+                psql -c "CREATE SUBSCRIPTION feed CONNECTION 'host=$PWD/none password=hidden' PUBLICATION p WITH (connect = false)"
+                mkdir space; psql -c 'ALTER SUBSCRIPTION feed ENABLE' -c "CREATE TABLESPACE space LOCATION '$PWD/space'"
+                echo "include_if_exists '$PWD/optional.conf'" >>data/postgresql.conf
+                """);
+        assertThat(check("")).contains("is ready", "feed in database postgres").doesNotContain("hidden");
+        shell("""
+                mkdir -m 0 data/lost+found; ln -sfn $PWD/absent/space data/new; mv -T data/new data/pg_tblspc/*
+                echo "include '$PWD/absent.conf'" >>data/postgresql.conf
+                psql -c "SELECT pg_create_physical_replication_slot('s' || generate_series(1, 10))"
+                """);
+        assertThat(check(""))
+                .contains(
+                        "lost+found",
+                        "cannot write to the tablespace",
+                        "absent.conf, which",
+                        "raise max_replication_slots")
+                .doesNotContain("is ready");
+        shell("rmdir data/lost+found");
+    }
+
+    @Test
+    void a_node_follows_large_segments_and_a_rewind_keeps_the_cluster_wide_parameters() throws Exception {
+        rules(NODES + "md5");
+        shell("""
+                psql -c "ALTER SYSTEM SET work_mem = '7MB'"
+                pg_ctl stop -D data; pg_resetwal --wal-segsize=64 data
+                sed -i /^m.._wal_size/d data/postgresql.conf; sed -i 's/$/ --min_wal_size=128MB/' data/postmaster.opts
+                pg_ctl restart -D data -l log
+                """);
+        follow(source(""));
+        assertThat(node.nodeSettings().problems(parameter("min_wal_size", "80MB"), LIMIT))
+                .singleElement()
+                .asString()
+                .contains("at least 128MB");
+        assertThat(node.nodeSettings().problems(parameter("min_wal_size", "128MB"), LIMIT))
+                .isEmpty();
+
+        SettingsVersion version = new SettingsVersion(1, parameter("work_mem", "9MB"), "a test", 0);
+        node.nodeSettings().recorded(version);
+        node.nodeSettings().apply(version, LIMIT);
+        node.execute("ALTER SYSTEM RESET work_mem");
+        servers.promote(node, 5);
+        node.done(node.server().stopFast(LIMIT));
+        shell("psql -c 'CREATE TABLE later ()'");
+        node.done(node.server().rewindTo(Upstream.ofSource(source(""), address, new Epoch(6)), LIMIT));
+        assertThat(node.query("SELECT setting FROM pg_file_settings WHERE name = 'work_mem'"))
+                .containsExactly("9MB");
+    }
+
+    private static PostgresSettings parameter(String name, String value) {
+        return new PostgresSettings(Map.of(name, value), List.of(), List.of());
+    }
+
+    private Cause cause(String options) throws InterruptedException {
+        try (SourceProbe probe = new SourceProbe(source(options), PASSWORD, LIMIT)) {
+            return ((SourceHost.Unknown) probe.ask(List.of(), false).get(0)).cause();
+        }
+    }
+
+    @Test
+    void a_node_clones_and_follows_a_standby_of_the_source() throws Exception {
+        rules(NODES + "md5\nlocal replication postgres trust");
+        ServerConfig relay = servers.node(2).settings();
+        shell(
+                "pg_basebackup -R -c fast -N -D %1$s; pg_ctl start -D %1$s -l relay.log -o \"-h 127.0.0.1 -p %2$d -k $PWD --hba_file=$PWD/hba\""
+                        .formatted(relay.data(), relay.port()));
+        servers.await(
+                () -> plain.runManually(
+                                "psql",
+                                "-XAt",
+                                "-Upostgres",
+                                "-h" + home,
+                                "-p" + relay.port(),
+                                "-cTABLE pg_stat_wal_receiver")
+                        .output()
+                        .contains("streaming"),
+                () -> "the standby streams");
+        shell("echo 'host all postgres all md5' >>hba; pg_ctl reload -D " + relay.data());
+        Source source = source("port=" + relay.port());
+        assertThat(check("port=" + relay.port())).contains("is ready", "follows a standby");
+        try (SourceProbe probe = new SourceProbe(source, PASSWORD, LIMIT)) {
+            follow(source, ((SourceHost.Known) probe.ask(List.of(), true).get(0)).server());
+            shell("psql -c 'CREATE TABLE later ()'; pg_ctl stop -D data");
+            servers.await(
+                    () -> node.query("SELECT to_regclass('later')::text").contains("later"), () -> "the table arrives");
+            assertThat(probe.ask(List.of(), true).get(0).describe()).doesNotContain("receives WAL");
+        }
+        assertThat(check("port=" + relay.port())).doesNotContain("is ready");
+
+        shell(
+                "psql -h $PWD -p %d -c \"ALTER SYSTEM SET primary_conninfo = ''\" -c 'SELECT pg_reload_conf()'; pg_ctl restart -D data -l log; psql -c 'CREATE TABLE ahead ()'"
+                        .formatted(relay.port()));
+        node.done(node.server().follow(Upstream.ofSource(source(""), address, new Epoch(2)), LIMIT));
+        servers.await(
+                () -> node.query("SELECT to_regclass('ahead')::text").contains("ahead"),
+                () -> "the node overtakes the standby");
+        assertThat(node.done(node.server()
+                                .queryUpstream(
+                                        Upstream.ofSource(source, source.hosts().get(0), new Epoch(3)), LIMIT))
+                        .reason())
+                .contains("is behind this node");
+    }
+
+    private ClusterState follow(Source source) {
+        return follow(source, new SourceServer(address, true, new WalPosition(new Timeline(1), new Lsn(1)), List.of()));
+    }
+
+    private ClusterState follow(Source source, SourceServer server) {
+        ClusterState state = ClusterStates.bootstrapped()
+                .change()
+                .standby(Optional.of(new StandbyCluster(
+                        StandbyCluster.Phase.FOLLOWING, source, Epoch.NONE, Optional.of(server), Optional.empty())))
+                .build();
+        node.server().context().cluster().set(state);
+        Upstream upstream = Upstream.ofSource(source, server.address(), new Epoch(1));
+        node.done(node.server().cloneFrom(upstream, LIMIT));
+        node.done(node.server().startFenced(LIMIT));
+        node.done(node.server().follow(upstream, LIMIT));
+        servers.await(() -> node.observe().receiver().isStreaming(), () -> "the node streams");
+        return state;
+    }
+
+    private String problems(ClusterState state) throws IOException {
+        access.check(state);
+        return node.server().context().problems().remarks().problems().toString();
+    }
+
+    /** Returns the logins that succeed, each as a role and an sslmode. */
+    private static List<String> admitted(TestServer server) {
+        return Stream.of("postgres disable", "postgres require", "anna disable", "bob require")
+                .filter(login -> server.runManually(
+                                "psql",
+                                "-Xc",
+                                "",
+                                "host=127.0.0.1 sslcert=/none dbname=postgres password=admin port="
+                                        + server.settings().port() + " user=" + login.replace(" ", " sslmode="))
+                        .isSuccess())
+                .toList();
+    }
+
+    private Source source(String options) {
+        return ConnectionString.parse(
+                        "host=localhost port=" + plain.settings().port() + " " + options.replace("~", home.toString()))
+                .toSource("", "");
+    }
+
+    private String probe(String options) throws InterruptedException {
+        try (SourceProbe probe = new SourceProbe(source(options), PASSWORD, LIMIT)) {
+            return probe.ask(List.of(), false).get(0).describe();
+        }
+    }
+
+    private String check(String options) throws IOException, InterruptedException {
+        return new SourceCheck(
+                        source(options),
+                        "postgres",
+                        "admin",
+                        Optional.of(plain.settings().binaries()))
+                .run()
+                .lines()
+                .toString();
+    }
+
+    private ServerSession admin() throws SQLException {
+        return ServerSessions.openSource(
+                Upstream.ofSource(source(""), address, Epoch.NONE), "postgres", "admin", false, Deadline.in(LIMIT));
+    }
+
+    private void rules(String more) throws IOException {
+        Files.writeString(home.resolve("hba"), "local all postgres trust\n" + ADMIN + more + "\n");
+        shell("pg_ctl reload -D data; psql -c ''");
+    }
+
+    private void shell(String script) {
+        ProgramRun run = plain.runManually(
+                "/bin/sh",
+                "-ec",
+                "umask 077; cd %s; export PATH=%s:$PATH PGHOST=$PWD PGUSER=postgres PGPORT=%d\n"
+                                .formatted(
+                                        home,
+                                        plain.settings().binaries(),
+                                        plain.settings().port())
+                        + script);
+        assertThat(run.isSuccess()).as(run.output()).isTrue();
+    }
+}
