@@ -32,6 +32,8 @@
     <quorate.lint>-Xlint:all,-processing</quorate.lint>
     <quorate.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-sources/.* -Xep:MissingSummary:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</quorate.errorprone>
     <quorate.test.jit>-XX:TieredStopAtLevel=1</quorate.test.jit>
+    <!-- The profile "coverage" sets this during the build. -->
+    <quorate.test.agent />
     <quorate.test.jvm>-Xmx384m -XX:+UseSerialGC ${quorate.test.jit} -XX:+IgnoreUnrecognizedVMOptions --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED -Dquorate.installation.root=/nonexistent</quorate.test.jvm>
 
     <integration-tests.at.once>2</integration-tests.at.once>
@@ -94,8 +96,11 @@
     <dependency-plugin.version>3.9.0</dependency-plugin.version>
     <enforcer-plugin.version>3.6.2</enforcer-plugin.version>
     <extra-enforcer-rules.version>1.10.0</extra-enforcer-rules.version>
+    <jacoco.version>0.8.16</jacoco.version>
     <jdeb.version>1.14</jdeb.version>
     <jar-plugin.version>3.4.2</jar-plugin.version>
+    <pitest.version>1.30.2</pitest.version>
+    <pitest-junit5.version>1.2.3</pitest-junit5.version>
     <protobuf-plugin.version>3.10.3</protobuf-plugin.version>
     <resources-plugin.version>3.3.1</resources-plugin.version>
     <spotless-plugin.version>3.11.0</spotless-plugin.version>
@@ -494,7 +499,7 @@
             <forkCount>3</forkCount>
             <groups>${included.unit-tests}</groups>
             <excludedGroups>${excluded.unit-tests}</excludedGroups>
-            <argLine>${quorate.test.jvm}</argLine>
+            <argLine>@{quorate.test.agent} ${quorate.test.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
               <!-- With a single dollar sign, Maven would substitute an empty string before the fork number is known. -->
@@ -518,7 +523,7 @@
             <forkedProcessExitTimeoutInSeconds>120</forkedProcessExitTimeoutInSeconds>
             <groups>${included.integration-tests}</groups>
             <excludedGroups>${excluded.integration-tests}</excludedGroups>
-            <argLine>${quorate.test.jvm}</argLine>
+            <argLine>@{quorate.test.agent} ${quorate.test.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
               <quorate.version>${quorate.version}</quorate.version>
@@ -729,6 +734,67 @@
       </activation>
       <build>
         <directory>${project.basedir}/target/style</directory>
+      </build>
+    </profile>
+    <!-- Measures the coverage of a module by its own tests, for deploy/local/coverage. -->
+    <profile>
+      <id>coverage</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>${jacoco.version}</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>prepare-agent</goal>
+                  <goal>report</goal>
+                </goals>
+                <configuration>
+                  <propertyName>quorate.test.agent</propertyName>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- Runs mutation tests in the modules that configure this plugin. See deploy/docs/development/README.md. -->
+    <profile>
+      <id>mutation</id>
+      <properties>
+        <maven.test.skip.exec>true</maven.test.skip.exec>
+      </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.pitest</groupId>
+              <artifactId>pitest-maven</artifactId>
+              <version>${pitest.version}</version>
+              <dependencies>
+                <dependency>
+                  <groupId>org.pitest</groupId>
+                  <artifactId>pitest-junit5-plugin</artifactId>
+                  <version>${pitest-junit5.version}</version>
+                </dependency>
+              </dependencies>
+              <configuration>
+                <outputFormats>HTML,CSV</outputFormats>
+                <parseSurefireArgLine>false</parseSurefireArgLine>
+              </configuration>
+              <executions>
+                <execution>
+                  <phase>test</phase>
+                  <goals>
+                    <goal>mutationCoverage</goal>
+                  </goals>
+                </execution>
+              </executions>
+            </plugin>
+          </plugins>
+        </pluginManagement>
       </build>
     </profile>
     <!-- Lists the libraries of the distribution in deploy/target/bom.json, for deploy/release/build. -->

@@ -226,5 +226,28 @@
         </plugins>
       </build>
     </profile>
+    <profile>
+      <id>mutation</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.pitest</groupId>
+            <artifactId>pitest-maven</artifactId>
+            <configuration>
+              <targetClasses>
+                <param>io.quorate.agent.core.decision.*Rules</param>
+                <param>io.quorate.agent.core.decision.LastCopy</param>
+                <param>io.quorate.agent.core.decision.LostWal</param>
+                <param>io.quorate.agent.core.fencing.LeaseClock*</param>
+              </targetClasses>
+              <targetTests>
+                <param>io.quorate.agent.core.decision.*Test</param>
+                <param>io.quorate.agent.core.fencing.LeaseClockTest</param>
+              </targetTests>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
   </profiles>
 </project>
