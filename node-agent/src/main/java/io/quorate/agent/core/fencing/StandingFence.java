@@ -155,8 +155,9 @@ public final class StandingFence {
     }
 
     /**
-     * Removes the fence permanently, so that the server starts writable without Quorate. This is used only to detach a
-     * data directory. The second deletion completes the detachment, and every start fails until then.
+     * Removes the fence permanently, so that the server starts writable without Quorate. This is for data that is not, or no
+     * longer, a node's data directory; {@code PermittedCallersTest} lists the cases. The second deletion completes the
+     * removal, and every start fails until then.
      */
     public synchronized void removePermanently() throws IOException {
         unlockStarts();
