@@ -38,7 +38,7 @@ public final class CrashRules {
                     && isRestartUnfinished(facts)
                     && !facts.is(Fact.RETURNING)
                     && !facts.is(Fact.GIVEN_BACK),
-            NodeAction.END_AT_ONCE);
+            NodeAction.KILL_SERVER);
 
     private CrashRules() {}
 
@@ -77,7 +77,7 @@ public final class CrashRules {
                 facts.isPrimary() ? before.runningAsPrimary(view.server().admitsClients()) : before;
         // Killing orphaned backends does not count as a kill, because their postmaster had already crashed.
         boolean isKill =
-                action == NodeAction.END_AT_ONCE && view.memory().orphaned().isEmpty();
+                action == NodeAction.KILL_SERVER && view.memory().orphaned().isEmpty();
         if (isKill || facts.standing() == Standing.MINE_PASSED) {
             return history.killed();
         }

@@ -31,16 +31,22 @@ public final class LastCopy {
     public static Optional<AcknowledgedWal> kept(NodeView view) {
         return acknowledged(view)
                 .filter(unused -> view.isCaughtUp() && !isLastPrimaryByForce(view))
-                .filter(own -> own.isLostIn(view.state())
-                        || (isRecorded(view) && own.isForeignTo(view.state()))
-                        || (LineageEvaluation.reportedFork(view)
-                                        .filter(own.position().lsn()::isAfter)
-                                        .isPresent()
-                                && !own.isAbandonedIn(view.state())));
+                .filter(own -> isMissingFromCluster(own, view));
     }
 
-    /** Returns true if only the Raft log still knows of the commits, for example because the data directory was moved. */
-    static boolean isKeptWithoutRecord(NodeView view) {
+    private static boolean isMissingFromCluster(AcknowledgedWal own, NodeView view) {
+        boolean isLostInRecordedHistory = own.isLostIn(view.state());
+        boolean isOfForgottenPromotion = isRecorded(view) && own.isForeignTo(view.state());
+        boolean isBeyondForkOfPrimary = LineageEvaluation.reportedFork(view)
+                .filter(own.position().lsn()::isAfter)
+                .isPresent();
+        return isLostInRecordedHistory
+                || isOfForgottenPromotion
+                || (isBeyondForkOfPrimary && !own.isAbandonedIn(view.state()));
+    }
+
+    /** Returns true if the Raft log names this node as one that keeps lost commits, and the node's own record of them is gone, for example because the data directory was moved. */
+    static boolean isLastCopyOnlyByRaftLog(NodeView view) {
         return isRecorded(view)
                 && view.isCaughtUp()
                 && acknowledged(view).isEmpty()
@@ -55,6 +61,7 @@ public final class LastCopy {
                         .isPresent();
     }
 
+    /** Returns true if the Raft log names this node as one that keeps commits which the cluster has lost. */
     private static boolean isRecorded(NodeView view) {
         return view.state().acknowledgements().keptBy().contains(view.self());
     }

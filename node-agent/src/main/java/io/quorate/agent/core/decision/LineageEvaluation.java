@@ -25,7 +25,7 @@ final class LineageEvaluation {
         if (!FactEvaluation.isPrimaryRecorded(view)) {
             return Lineage.NOT_TOLD;
         }
-        if (LastCopy.kept(view).isPresent() || LastCopy.isKeptWithoutRecord(view)) {
+        if (LastCopy.kept(view).isPresent() || LastCopy.isLastCopyOnlyByRaftLog(view)) {
             return Lineage.LOST_BY_PRIMARY;
         }
         if (LostWal.isDamaged(view) || LostWal.wasPromotedAfterLoss(view) || LastCopy.hasAmbiguousTimeline(view)) {

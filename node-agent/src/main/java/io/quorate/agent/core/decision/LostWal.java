@@ -88,7 +88,7 @@ public final class LostWal {
             return Optional.of(ProblemCode.WAL_LOST.remark("has lost WAL that it had flushed to disk"));
         }
         Optional<AcknowledgedWal> kept = LastCopy.kept(view);
-        if (kept.isPresent() || LastCopy.isKeptWithoutRecord(view)) {
+        if (kept.isPresent() || LastCopy.isLastCopyOnlyByRaftLog(view)) {
             return Optional.of(ProblemCode.REWIND_REFUSED.remark("has acknowledged commits"
                     + kept.map(own -> " up to " + own.position()).orElse("")
                     + " in its data directory, and the cluster has continued without some of them"));

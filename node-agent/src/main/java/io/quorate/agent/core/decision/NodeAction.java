@@ -5,7 +5,8 @@ public enum NodeAction {
     WAIT(false),
     /** Kills PostgreSQL and exits, so that the service manager starts a new agent. */
     FENCE_AND_EXIT(false),
-    END_AT_ONCE(false),
+    /** Kills PostgreSQL at once, and restores the fence. */
+    KILL_SERVER(false),
     ENSURE_GUARD(false),
     GUARD_NO_LEASE(false),
     DISMISS_GUARD(false),
@@ -59,5 +60,11 @@ public enum NodeAction {
     /** Returns true for an action that runs on the operation thread. At most one such action runs at a time. */
     public boolean isLong() {
         return isLong;
+    }
+
+    /** Returns the name in the agent log and the rule tables, where {@link #KILL_SERVER} keeps its released name. */
+    @Override
+    public String toString() {
+        return this == KILL_SERVER ? "END_AT_ONCE" : name();
     }
 }

@@ -26,12 +26,12 @@ final class SafetyRules {
                     "N18",
                     "the data directory was renamed, removed or hidden by a mount: kill PostgreSQL, unless the cluster is paused",
                     facts -> facts.server() == Server.DISPLACED && facts.work() != Work.BUSY && !facts.isKnownPaused(),
-                    NodeAction.END_AT_ONCE),
+                    NodeAction.KILL_SERVER),
             new NodeRule(
                     "N02",
                     "PostgreSQL accepts writes without a valid lease: kill it immediately",
                     facts -> facts.isWritable() && !facts.standing().mayWrite(),
-                    NodeAction.END_AT_ONCE),
+                    NodeAction.KILL_SERVER),
             new NodeRule(
                     "N03",
                     "PostgreSQL has exceeded the timeout for responding, starting up or writing to disk: kill it, unless the cluster is paused or the node is in maintenance mode",
@@ -39,12 +39,12 @@ final class SafetyRules {
                             && facts.work() != Work.BUSY
                             && !facts.isKnownPaused()
                             && !facts.is(Fact.IN_MAINTENANCE),
-                    NodeAction.END_AT_ONCE),
+                    NodeAction.KILL_SERVER),
             new NodeRule(
                     "N04",
                     "PostgreSQL accepts writes, but its data does not belong to this cluster: kill it immediately",
                     facts -> facts.isWritable() && facts.hasOtherSystemIdentifier(),
-                    NodeAction.END_AT_ONCE),
+                    NodeAction.KILL_SERVER),
             new NodeRule(
                     "N05",
                     "PostgreSQL accepts writes, but its promotion is not recorded in the Raft log: kill it and promote it again, unless the cluster is paused",
@@ -53,7 +53,7 @@ final class SafetyRules {
                             && facts.standing().isKnown()
                             && !facts.isOperating()
                             && !facts.is(Fact.PAUSED),
-                    NodeAction.END_AT_ONCE),
+                    NodeAction.KILL_SERVER),
             new NodeRule(
                     "N06",
                     "PostgreSQL accepts writes, but the fence is missing from its data directory: kill it, because a restart must not make it writable",
@@ -61,7 +61,7 @@ final class SafetyRules {
                             && !facts.is(Fact.FENCE_STANDS)
                             && !facts.isOperating()
                             && !facts.isKnownPaused(),
-                    NodeAction.END_AT_ONCE),
+                    NodeAction.KILL_SERVER),
             new NodeRule(
                     "N07",
                     "the cluster is paused, and the fence is missing from the primary's data directory: restore the fence while the server keeps running",
@@ -90,7 +90,7 @@ final class SafetyRules {
                             && !facts.hasNoUsableData()
                             && facts.server() != Server.DOWN
                             && facts.server() != Server.FOREIGN,
-                    NodeAction.END_AT_ONCE),
+                    NodeAction.KILL_SERVER),
             new NodeRule(
                     "N17",
                     "this node was removed from the cluster: keep voting until it has been removed from the Raft group",

@@ -32,7 +32,7 @@ public final class UnreachablePrimary {
             facts -> facts.standing() == Standing.MINE_SAFE
                     && facts.server() == Server.PRIMARY
                     && facts.is(Fact.UNREACHABLE),
-            NodeAction.END_AT_ONCE);
+            NodeAction.KILL_SERVER);
 
     static final NodeRule RELEASE = new NodeRule(
             "N88",

@@ -432,7 +432,7 @@ public final class AgentLoop implements AutoCloseable {
             NodeFacts facts = NodeFactsReader.read(view, standbys);
             NodeDecision decision = NodeRules.decide(facts);
             // The observation predates the last kill or operation. Acting on it could kill a newly started server.
-            if (decision.action() == NodeAction.END_AT_ONCE && observedGeneration != generation()) {
+            if (decision.action() == NodeAction.KILL_SERVER && observedGeneration != generation()) {
                 return;
             }
             reporter.report(view.state(), facts, decision);
@@ -440,7 +440,7 @@ public final class AgentLoop implements AutoCloseable {
             if (isClosed || isFenced || decision.action() == NodeAction.WAIT) {
                 return;
             }
-            if (decision.action() == NodeAction.END_AT_ONCE && standbys.mustGiveWay()) {
+            if (decision.action() == NodeAction.KILL_SERVER && standbys.mustGiveWay()) {
                 ports.recordGivingWay(view.state().lastEpoch(), Duration.ZERO);
                 memory.recordProbes(ports.update(view, sync.probeRequest()));
             }

@@ -64,7 +64,7 @@ final class DecisionReporter {
     private static boolean belongsInEventLog(NodeAction action) {
         return switch (action) {
             case FENCE_AND_EXIT,
-                    END_AT_ONCE,
+                    KILL_SERVER,
                     RELEASE,
                     INITIALISE,
                     START_FENCED,

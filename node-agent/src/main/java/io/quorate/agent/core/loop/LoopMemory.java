@@ -198,7 +198,7 @@ final class LoopMemory {
                 .lease()
                 .filter(lease -> lease.holder().equals(view.self()))
                 .isEmpty());
-        if (action == NodeAction.END_AT_ONCE || !facts.standing().mayWrite()) {
+        if (action == NodeAction.KILL_SERVER || !facts.standing().mayWrite()) {
             requirePromotion();
         }
     }

@@ -127,7 +127,7 @@ final class NodeActions {
         return switch (decision.action()) {
             case WAIT -> false;
             case FENCE_AND_EXIT -> fenceAndExit(decision);
-            case END_AT_ONCE -> runAndEndIteration(emergencyStop::killAsync);
+            case KILL_SERVER -> runAndEndIteration(emergencyStop::killAsync);
             case ENSURE_GUARD -> parts.guard().ensureRunning(isReadOnly(view));
             case GUARD_NO_LEASE -> parts.guard().markNoLease();
             case DISMISS_GUARD -> runAndEndIteration(parts.guard()::dismiss);

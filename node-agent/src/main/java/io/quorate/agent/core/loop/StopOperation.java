@@ -321,7 +321,7 @@ final class StopOperation {
     }
 
     /**
-     * Kills the server, as the END_AT_ONCE action does. The lease is not released in this case, and expires instead.
+     * Kills the server, as the KILL_SERVER action does. The lease is not released in this case, and expires instead.
      */
     private ActionResult<Void> kill(String reason) {
         boolean isGone = parts.server().kill(KILL_TIMEOUT);

@@ -57,7 +57,7 @@ final class RetainedRelations {
      *
      * @param sourceBytes negative if the source does not have the file
      */
-    record Excess(RelationPath path, long sourceBytes, long localBytes) {
+    record LongerFile(RelationPath path, long sourceBytes, long localBytes) {
         boolean isWholeFile() {
             return sourceBytes < 0;
         }
@@ -107,8 +107,8 @@ final class RetainedRelations {
             return;
         }
         Path item = report(lost);
-        List<Excess> files = lost.stream().map(Suspect::file).toList();
-        for (Excess file : files) {
+        List<LongerFile> files = lost.stream().map(Suspect::file).toList();
+        for (LongerFile file : files) {
             keepWhole(file.path().text(), item, file.isWholeFile());
         }
         for (String name : databaseFiles(context.files().data(), files)) {
@@ -118,7 +118,7 @@ final class RetainedRelations {
     }
 
     /** Returns the other files that a database is unusable without, if catalogs are missing and so its whole directory may be. */
-    private static List<String> databaseFiles(Path root, List<Excess> files) throws IOException {
+    private static List<String> databaseFiles(Path root, List<LongerFile> files) throws IOException {
         List<String> names = new ArrayList<>();
         for (String directory : files.stream()
                 .filter(file ->
@@ -136,7 +136,7 @@ final class RetainedRelations {
 
     /** Returns the copies under the quota that belong to the suspects. */
     private List<Path> expiringCopies(List<Suspect> suspects) throws IOException {
-        List<Excess> files =
+        List<LongerFile> files =
                 suspects.stream().map(Suspect::file).filter(this::hasExpiring).toList();
         Path root = expiring.resolve(RELATIONS);
         return Stream.concat(
@@ -207,11 +207,11 @@ final class RetainedRelations {
         }
     }
 
-    boolean hasExpiring(Excess file) {
+    boolean hasExpiring(LongerFile file) {
         return Files.exists(expiringPath(file));
     }
 
-    private Path expiringPath(Excess file) {
+    private Path expiringPath(LongerFile file) {
         return expiring.resolve(RELATIONS).resolve(file.path() + (file.from() == 0 ? "" : ".from-" + file.from()));
     }
 
@@ -221,15 +221,15 @@ final class RetainedRelations {
      *
      * @param walBytes the space that pg_rewind still needs for the source's WAL
      */
-    void keepExpiring(List<Excess> files, long walBytes) throws IOException {
+    void keepExpiring(List<LongerFile> files, long walBytes) throws IOException {
         long used = 0;
         for (RetainedRejoinData.RetainedCopy copy : retained.copies()) {
             used += copy.bytes();
         }
         long budget =
                 Math.min(retained.quota() - used, (free() - walBytes) / 2 - RetainedRejoinData.bytesBelow(expiring));
-        for (Excess file :
-                files.stream().sorted(Comparator.comparingLong(Excess::bytes)).toList()) {
+        for (LongerFile file :
+                files.stream().sorted(Comparator.comparingLong(LongerFile::bytes)).toList()) {
             long bytes = hasExpiring(file) ? 0 : file.bytes();
             if (bytes <= budget && keep(file.path().text(), expiringPath(file), file.from(), file.isWholeFile())) {
                 budget -= bytes;

@@ -10,7 +10,7 @@ import io.quorate.agent.postgres.format.HeapFiles;
 import io.quorate.agent.postgres.format.WalReader;
 import io.quorate.agent.postgres.health.RelationUse;
 import io.quorate.agent.postgres.rejoin.RelationNames.RelationFile;
-import io.quorate.agent.postgres.rejoin.RetainedRelations.Excess;
+import io.quorate.agent.postgres.rejoin.RetainedRelations.LongerFile;
 import io.quorate.agent.postgres.rejoin.SourceAgent.Question;
 import io.quorate.agent.postgres.rejoin.SourceAgent.Verdict;
 import io.quorate.agent.postgres.rejoin.UndecidedRelations.Rewind;
@@ -64,7 +64,7 @@ final class RewindComparison {
     /** An interrupted pg_rewind has overwritten parts of the catalogs, so only old pages show that a file matters. */
     private final boolean isResumed;
 
-    private final List<Excess> found = new ArrayList<>();
+    private final List<LongerFile> found = new ArrayList<>();
 
     RewindComparison(
             ServerContext context,
@@ -109,10 +109,10 @@ final class RewindComparison {
                     .flatMap(RelationPath::parse)
                     // Recovery empties unlogged relations anyway.
                     .filter(path -> !Files.exists(data.resolve(path.initFork())))
-                    .map(path -> new Excess(
+                    .map(path -> new LongerFile(
                             path, Long.parseLong(row.get(1).orElseThrow()), sizes.getOrDefault(path.text(), 0L)))
                     // The interrupted attempt has already handled a file that it has retained.
-                    .filter(excess -> !isResumed || !retained.hasExpiring(excess))
+                    .filter(longer -> !isResumed || !retained.hasExpiring(longer))
                     .ifPresent(found::add);
         }
     }
@@ -120,21 +120,21 @@ final class RewindComparison {
     private void retain(RetainedRelations retained, ControlData control, RelationNames names)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         Map<RelationPath, Suspect> old = new LinkedHashMap<>();
-        List<Excess> discarded = new ArrayList<>();
-        for (Excess excess : found) {
-            boolean isFirstSegment = excess.isWholeFile() && excess.path().segment() == 0;
+        List<LongerFile> discarded = new ArrayList<>();
+        for (LongerFile longer : found) {
+            boolean isFirstSegment = longer.isWholeFile() && longer.path().segment() == 0;
             Optional<Long> offset = isFirstSegment && !isResumed
                     ? Optional.of(MissingData.WHOLE_FILE)
-                    : firstPage(excess, control, header -> HeapFiles.isUnchangedSince(header, fork));
+                    : firstPage(longer, control, header -> HeapFiles.isUnchangedSince(header, fork));
             if (offset.isPresent()) {
                 String name =
-                        names.of(RelationFile.of(excess.path())).orElse("").replaceAll("\\p{Cc}", " ");
+                        names.of(RelationFile.of(longer.path())).orElse("").replaceAll("\\p{Cc}", " ");
                 old.put(
-                        excess.path(),
-                        new Suspect(new MissingData(source, excess.path(), offset.get(), fork), excess, name));
-            } else if (firstPage(excess, control, header -> HeapFiles.isChangedSince(header, fork))
+                        longer.path(),
+                        new Suspect(new MissingData(source, longer.path(), offset.get(), fork), longer, name));
+            } else if (firstPage(longer, control, header -> HeapFiles.isChangedSince(header, fork))
                     .isPresent()) {
-                discarded.add(excess);
+                discarded.add(longer);
             }
         }
         found.clear();
@@ -155,7 +155,7 @@ final class RewindComparison {
         }
         long omitted = discarded.stream()
                 .filter(file -> !retained.hasExpiring(file))
-                .mapToLong(Excess::bytes)
+                .mapToLong(LongerFile::bytes)
                 .sum();
         if (omitted > 0) {
             LOG.atWarn()
@@ -251,17 +251,17 @@ final class RewindComparison {
         return end;
     }
 
-    private void keepExpiring(List<Excess> files, RetainedRelations retained)
+    private void keepExpiring(List<LongerFile> files, RetainedRelations retained)
             throws IOException, SQLException, OperationFailed {
         if (!files.isEmpty()) {
             retained.keepExpiring(files, RewindSpaceCheck.require(context, session));
         }
     }
 
-    private Optional<Long> firstPage(Excess excess, ControlData control, Predicate<byte[]> test) throws IOException {
-        Path file = data.resolve(excess.path().text());
+    private Optional<Long> firstPage(LongerFile longer, ControlData control, Predicate<byte[]> test) throws IOException {
+        Path file = data.resolve(longer.path().text());
         int pageBytes = control.pageBytes();
-        for (long at = excess.from() / pageBytes * pageBytes; at < excess.localBytes(); at += pageBytes) {
+        for (long at = longer.from() / pageBytes * pageBytes; at < longer.localBytes(); at += pageBytes) {
             if (test.test(HeapFiles.pageHeader(file, at))) {
                 return Optional.of(at);
             }

@@ -2,7 +2,7 @@ package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.core.observation.MissingData;
 import io.quorate.agent.core.observation.RelationPath;
-import io.quorate.agent.postgres.rejoin.RetainedRelations.Excess;
+import io.quorate.agent.postgres.rejoin.RetainedRelations.LongerFile;
 import io.quorate.agent.postgres.rejoin.SourceAgent.Verdict;
 import java.util.Collection;
 import java.util.List;
@@ -14,7 +14,7 @@ import java.util.function.Function;
  *
  * @param name the name of its table, without control characters; empty if it is unknown
  */
-record Suspect(MissingData gap, Excess file, String name) {
+record Suspect(MissingData gap, LongerFile file, String name) {
     /** Returns whether the source lacks the relation's first file, which no truncation removes. */
     boolean lacksFirstSegment() {
         return file.isWholeFile() && file.path().segment() == 0;

@@ -4,7 +4,7 @@ import io.quorate.agent.core.observation.MissingData;
 import io.quorate.agent.core.observation.RelationPath;
 import io.quorate.agent.os.StateFile;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.agent.postgres.rejoin.RetainedRelations.Excess;
+import io.quorate.agent.postgres.rejoin.RetainedRelations.LongerFile;
 import io.quorate.agent.postgres.rejoin.SourceAgent.Question;
 import io.quorate.agent.postgres.rejoin.SourceAgent.Verdict;
 import io.quorate.consensus.model.Lsn;
@@ -168,7 +168,7 @@ public final class UndecidedRelations {
                                     path,
                                     Long.parseLong(fields.group(8)),
                                     rewind.fork().lsn()),
-                            new Excess(path, Long.parseLong(fields.group(9)), Long.parseLong(fields.group(10))),
+                            new LongerFile(path, Long.parseLong(fields.group(9)), Long.parseLong(fields.group(10))),
                             fields.group(11)))
                     .map(suspect -> new Line(rewind, suspect));
         } catch (IllegalArgumentException damaged) {

@@ -27,12 +27,15 @@ import org.slf4j.LoggerFactory;
  * becomes the data directory, or the unchanged old data does.
  */
 public final class ReplacementDirectories {
-    /** The logger is not named after this class, because the agent log prints the name during a restore too. */
     private static final Logger LOG = LoggerFactory.getLogger(ReplacementDirectories.class);
 
-    private static final String MAKING = "making ";
-    private static final String MADE = "made ";
-    private static final String BACK = "back";
+    private static final String INCOMPLETE = "making ";
+    private static final String COMPLETE = "made ";
+    private static final String ROLLBACK = "back";
+
+    /** The safe assumption: the new data may be in the Raft log, and is retained instead of deleted if it is not. */
+    private static final String UNKNOWN_PROGRESS = COMPLETE + ROLLBACK;
+
     private static final String CONTROL = "pg_control";
 
     private final ServerContext context;
@@ -92,7 +95,7 @@ public final class ReplacementDirectories {
      * @param version the major version of the new data; empty for a rollback to retained data
      */
     public void begin(Optional<Integer> version) throws IOException {
-        context.writer().write(progress, MAKING + version.map(String::valueOf).orElse(BACK) + "\n");
+        context.writer().write(progress, INCOMPLETE + version.map(String::valueOf).orElse(ROLLBACK) + "\n");
     }
 
     /** Moves the old data away from the data directory's path. */
@@ -103,13 +106,13 @@ public final class ReplacementDirectories {
 
     /** Records that the new data is complete, so that it may be proposed to the Raft log. */
     public void markComplete() throws IOException {
-        context.writer().write(progress, read().replace(MAKING, MADE) + "\n");
+        context.writer().write(progress, read().replace(INCOMPLETE, COMPLETE) + "\n");
     }
 
     /** Records that the new data will never be proposed to the Raft log. */
     void abandon() throws IOException {
         if (Files.exists(progress)) {
-            context.writer().write(progress, read().replace(MADE, MAKING) + "\n");
+            context.writer().write(progress, read().replace(COMPLETE, INCOMPLETE) + "\n");
         }
     }
 
@@ -160,7 +163,7 @@ public final class ReplacementDirectories {
     }
 
     private boolean mayBeAccepted(boolean mayBeRecorded) throws IOException {
-        return mayBeRecorded && Files.exists(fresh.data()) && read().startsWith(MADE);
+        return mayBeRecorded && Files.exists(fresh.data()) && read().startsWith(COMPLETE);
     }
 
     private void useNew() throws IOException, InterruptedException {
@@ -212,7 +215,7 @@ public final class ReplacementDirectories {
     }
 
     private void retainOld() throws IOException {
-        boolean isRestore = staging == Staging.RESTORE && Files.exists(progress) && !read().endsWith(BACK);
+        boolean isRestore = staging == Staging.RESTORE && Files.exists(progress) && !read().endsWith(ROLLBACK);
         Path retained = retainedPathFor(old.data(), isRestore);
         context.writer().rename(old.data(), retained);
         logInfo("the previous data is retained in " + retained);
@@ -230,9 +233,9 @@ public final class ReplacementDirectories {
      * retained instead.
      */
     public void discardNew() throws IOException {
-        String made = read();
+        String recorded = read();
         if (Files.exists(fresh.data())) {
-            if (made.endsWith(BACK)) {
+            if (recorded.endsWith(ROLLBACK)) {
                 context.writer().rename(fresh.data(), retainedPathFor(fresh.data(), false));
             } else {
                 delete(context, fresh);
@@ -267,16 +270,16 @@ public final class ReplacementDirectories {
         RetainedRejoinData.remove(fresh.data());
     }
 
-    /** Reads the progress. If it is damaged or lost, the new data may be in the Raft log, and must be retained otherwise. */
+    /** Reads the progress, or returns {@link #UNKNOWN_PROGRESS} if its file is damaged or lost. */
     private String read() throws IOException {
         if (Files.notExists(progress)) {
             // The file is written before the old data is moved.
-            return Files.exists(old.data()) ? MADE + BACK : "";
+            return Files.exists(old.data()) ? UNKNOWN_PROGRESS : "";
         }
         return StateFile.text(progress, StandardCharsets.UTF_8)
                 .map(String::strip)
-                .filter(text -> text.startsWith(MAKING) || text.startsWith(MADE))
-                .orElse(MADE + BACK);
+                .filter(text -> text.startsWith(INCOMPLETE) || text.startsWith(COMPLETE))
+                .orElse(UNKNOWN_PROGRESS);
     }
 
     private void logInfo(String what) {

@@ -75,7 +75,7 @@ class NodeFactsReaderTest {
         NodeFacts facts = NodeFactsReader.read(
                 view(state(PauseState.Kind.RUNNING), false, LeaseView.NONE, GuardView.ARMED, RECORDED), SyncWork.NONE);
 
-        assertThat(NodeRules.decide(facts).action()).isEqualTo(NodeAction.END_AT_ONCE);
+        assertThat(NodeRules.decide(facts).action()).isEqualTo(NodeAction.KILL_SERVER);
     }
 
     @Test
@@ -92,7 +92,7 @@ class NodeFactsReaderTest {
                 view(state(PauseState.Kind.RESUMING), true, PASSED, GuardView.ARMED, RECORDED), SyncWork.NONE);
 
         assertThat(facts.standing()).isEqualTo(Standing.MINE_PASSED);
-        assertThat(NodeRules.decide(facts).action()).isEqualTo(NodeAction.END_AT_ONCE);
+        assertThat(NodeRules.decide(facts).action()).isEqualTo(NodeAction.KILL_SERVER);
     }
 
     @Test

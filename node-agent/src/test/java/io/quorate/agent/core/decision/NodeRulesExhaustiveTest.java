@@ -40,7 +40,7 @@ class NodeRulesExhaustiveTest {
             boolean promotes = action == NodeAction.PROMOTE || action == NodeAction.INITIALISE;
             boolean mustKill = facts.isWritable() && !facts.standing().mayWrite();
             return !(promotes && facts.standing() != Standing.MINE_SAFE && !isRequestedInPause(facts))
-                    && (!mustKill || action == NodeAction.END_AT_ONCE || action == NodeAction.FENCE_AND_EXIT);
+                    && (!mustKill || action == NodeAction.KILL_SERVER || action == NodeAction.FENCE_AND_EXIT);
         });
     }
 
@@ -179,7 +179,7 @@ class NodeRulesExhaustiveTest {
 
     @Test
     void a_paused_cluster_kills_only_a_server_that_must_not_write() {
-        everywhere((facts, action) -> action != NodeAction.END_AT_ONCE
+        everywhere((facts, action) -> action != NodeAction.KILL_SERVER
                 || facts.standing() == Standing.NO_MEMBER
                 || !facts.is(Fact.PAUSED)
                 || (facts.isWritable() && (!facts.standing().mayWrite() || facts.hasOtherSystemIdentifier())));
@@ -189,7 +189,7 @@ class NodeRulesExhaustiveTest {
     void maintenance_leaves_a_server_to_the_operator_unless_it_could_write_and_keeps_it_fenced() {
         everywhere((facts, action) -> !facts.is(Fact.IN_MAINTENANCE)
                 || switch (action) {
-                    case END_AT_ONCE ->
+                    case KILL_SERVER ->
                         facts.isWritable()
                                 || facts.hasOtherSystemIdentifier()
                                 || facts.standing() == Standing.NO_MEMBER;
@@ -205,7 +205,7 @@ class NodeRulesExhaustiveTest {
                 || facts.isKnownPaused()
                 || facts.is(Fact.IN_MAINTENANCE)
                 || facts.work() == Work.BUSY
-                || action == NodeAction.END_AT_ONCE
+                || action == NodeAction.KILL_SERVER
                 || action == NodeAction.FENCE_AND_EXIT);
     }
 
@@ -214,16 +214,16 @@ class NodeRulesExhaustiveTest {
         everywhere((facts, action) -> switch (facts.server()) {
             case REFUSING ->
                 switch (action) {
-                    case END_AT_ONCE -> facts.standing() == Standing.NO_MEMBER;
+                    case KILL_SERVER -> facts.standing() == Standing.NO_MEMBER;
                     case PROMOTE, CUT_RECEIVER, GUARD_NO_LEASE, RELEASE, REWIND, RESTART -> false;
                     case RENEW, RENEW_TO_RESUME -> facts.work() == Work.BUSY;
                     default -> true;
                 };
             case REFUSING_PRIMARY ->
                 switch (action) {
-                    case END_AT_ONCE, KEEP_SYNC, ADMIT_CLIENTS, KEEP_SLOTS ->
+                    case KILL_SERVER, KEEP_SYNC, ADMIT_CLIENTS, KEEP_SLOTS ->
                         action == NodeRules.decide(asResponsivePrimary(facts)).action()
-                                && action == NodeAction.END_AT_ONCE;
+                                && action == NodeAction.KILL_SERVER;
                     case RENEW, RENEW_TO_RESUME -> facts.standing().isMine();
                     default -> true;
                 };
@@ -265,7 +265,7 @@ class NodeRulesExhaustiveTest {
         everywhere((facts, action) -> {
             if (facts.server() != Server.SLOW_PRIMARY) {
                 return facts.server() != Server.SLOW_STANDBY
-                        || action != NodeAction.END_AT_ONCE
+                        || action != NodeAction.KILL_SERVER
                         || facts.standing() == Standing.NO_MEMBER
                         // A failed restart in place must be stopped by a kill, unless the server is known to be
                         // read-only and the lease can be released instead.
@@ -274,7 +274,7 @@ class NodeRulesExhaustiveTest {
                                 .equals(NodeRules.decide(changed(facts, Server.STANDBY, facts.others())));
             }
             NodeAction prompt = NodeRules.decide(asResponsivePrimary(facts)).action();
-            return (action == NodeAction.END_AT_ONCE) == (prompt == NodeAction.END_AT_ONCE)
+            return (action == NodeAction.KILL_SERVER) == (prompt == NodeAction.KILL_SERVER)
                     && (action == NodeAction.RENEW) == (prompt == NodeAction.RENEW);
         });
     }
@@ -356,7 +356,7 @@ class NodeRulesExhaustiveTest {
                 || action
                         == (facts.hasNoUsableData() || facts.server() == Server.DOWN || facts.server() == Server.FOREIGN
                                 ? NodeAction.WAIT
-                                : NodeAction.END_AT_ONCE)
+                                : NodeAction.KILL_SERVER)
                 || (facts.server() == Server.FOREIGN && action == NodeAction.DISMISS_GUARD)
                 || (facts.is(Fact.PAUSED) && action == NodeAction.RESTORE_FENCE));
     }
