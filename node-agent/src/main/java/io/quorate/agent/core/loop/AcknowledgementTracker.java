@@ -45,10 +45,9 @@ final class AcknowledgementTracker {
                 .flatMap(end -> view.state().history().stream()
                         .filter(each -> each.timeline().equals(end.timeline()))
                         .findFirst());
-        if (promotion.isEmpty()
-                || !view.isCaughtUp()
-                || view.state().formatVersion() < Acknowledgements.FORMAT
-                || !view.server().systemIdentifier().equals(view.state().systemIdentifier())) {
+        boolean isRecordable = view.isCaughtUp() && view.state().formatVersion() >= Acknowledgements.FORMAT;
+        boolean hasClusterData = view.server().systemIdentifier().equals(view.state().systemIdentifier());
+        if (promotion.isEmpty() || !isRecordable || !hasClusterData) {
             return Optional.empty();
         }
         Optional<AcknowledgedWal> known = LastCopy.acknowledged(view);
@@ -75,10 +74,9 @@ final class AcknowledgementTracker {
         Replication replication = view.server().replication();
         Optional<SyncReplication> record =
                 state.established().filter(sync -> sync.holder().equals(view.self()));
-        if (record.isEmpty()
-                || replication.configured().isEmpty()
-                || state.activeSettings().isAsync()
-                || !state.primary().equals(Optional.of(promotion))) {
+        boolean isSynchronous = replication.configured().isPresent() && !state.activeSettings().isAsync();
+        boolean isCurrentPrimary = state.primary().equals(Optional.of(promotion));
+        if (record.isEmpty() || !isSynchronous || !isCurrentPrimary) {
             return Optional.empty();
         }
         if (!sampled.equals(Optional.of(promotion))) {

@@ -255,9 +255,9 @@ final class Renewals {
         ClusterSettings settings = state.settings();
         if (mayChooseDuration(state)) {
             Duration usual = settings.leaseDuration();
-            boolean isExtended = restartExtension.isPresent()
-                    || !peerExtension.isDone()
-                    || (arePeersRestarting && lease.duration().compareTo(RESTART_LEASE_DURATION) >= 0);
+            boolean isExtensionRequested = restartExtension.isPresent() || !peerExtension.isDone();
+            boolean keepsExtension = arePeersRestarting && lease.duration().compareTo(RESTART_LEASE_DURATION) >= 0;
+            boolean isExtended = isExtensionRequested || keepsExtension;
             Duration base = isExtended && RESTART_LEASE_DURATION.compareTo(usual) > 0 ? RESTART_LEASE_DURATION : usual;
             sendFor(base.plus(margin.extension(settings)), lease, settings, position);
         } else {

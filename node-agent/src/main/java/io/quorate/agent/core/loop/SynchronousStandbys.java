@@ -216,19 +216,18 @@ final class SynchronousStandbys {
         SyncView view = view(run, observation, configured.get(), desiredStandbys.get(), standbys, statuses);
         boolean mayAdmit = unsettled.isEmpty() && SyncPlan.mayAdmitClients(view);
         // Clients that can be admitted do not wait for the activation.
+        boolean isAdmissionDue = mayAdmit && !observation.admitsClients();
         boolean mayActivate = state.policies().isPending()
                 && isTimingConfirmed
                 && areEarlierHoldersFenced(state, run)
-                && (observation.admitsClients() || !mayAdmit);
+                && !isAdmissionDue;
         SyncStep step = mayActivate ? SyncPlan.nextToActivate(view) : step(view, observation.admitsClients());
         SyncWork work = new SyncWork(step, unsettled.isPresent(), mayAdmit);
-        boolean changesSomething = work.isDue() || (mayAdmit && !observation.admitsClients());
+        boolean changesSomething = work.isDue() || isAdmissionDue;
         boolean isBlocking =
                 work.step() instanceof SyncStep.Apply apply && apply.set().equals(SyncSet.BLOCKED);
-        return run.mayHavePendingRecord()
-                        && changesSomething
-                        && !isBlocking
-                        && state.established().isPresent()
+        boolean mustRewriteRecordFirst = run.mayHavePendingRecord() && changesSomething && !isBlocking;
+        return mustRewriteRecordFirst && state.established().isPresent()
                 ? new SyncWork(rewriteRecord(state.established().get()), unsettled.isPresent(), false)
                 : work;
     }
@@ -307,8 +306,8 @@ final class SynchronousStandbys {
         if (state.settings().durability() == Durability.ASYNC) {
             return Optional.of(Map.of());
         }
-        if ((observation.admitsClients() || run.wasOpen())
-                && state.established().isPresent()) {
+        boolean hasAcceptedClients = observation.admitsClients() || run.wasOpen();
+        if (hasAcceptedClients && state.established().isPresent()) {
             return Optional.of(StandbySelection.selectForEstablishedEpoch(
                     standbys, state.settings().acknowledgements()));
         }
@@ -370,15 +369,15 @@ final class SynchronousStandbys {
             if (incarnation.isEmpty()) {
                 continue;
             }
+            boolean isInUse = recorded.containsKey(node) || configured.standbys().contains(node);
+            boolean mayCascadeNow = !hasFailedStandby && statuses.isToCascade(node);
+            Duration unableToPromise = run.tracks().unableFor(node, !statuses.couldPromise(node, unreachable));
             standbys.add(new ObservedStandby(
                     node,
                     incarnation.get(),
-                    recorded.containsKey(node) || configured.standbys().contains(node),
-                    statuses.isLeaving(node) || (!hasFailedStandby && statuses.isToCascade(node)),
-                    run.tracks()
-                                    .unableFor(node, !statuses.couldPromise(node, unreachable))
-                                    .compareTo(MAX_SILENCE)
-                            < 0,
+                    isInUse,
+                    statuses.isLeaving(node) || mayCascadeNow,
+                    unableToPromise.compareTo(MAX_SILENCE) < 0,
                     confirmed.contains(node),
                     run.tracks().notConnectedFor(node),
                     run.tracks().notProgressingFor(node),

@@ -92,7 +92,8 @@ public final class PromiseFile {
         boolean isRenewed = isRenewedSinceBlocked(lease.get());
         boolean isSynchronous =
                 state.sync().filter(sync -> sync.members().containsKey(self)).isPresent();
-        return !isSynchronous || (state.activeSettings().durability() != Durability.QUORUM && isRenewed);
+        boolean isQuorumDurability = state.activeSettings().durability() == Durability.QUORUM;
+        return !isSynchronous || (!isQuorumDurability && isRenewed);
     }
 
     private boolean isRenewedSinceBlocked(Lease lease) {

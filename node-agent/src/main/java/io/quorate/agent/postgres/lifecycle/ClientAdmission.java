@@ -110,7 +110,8 @@ public final class ClientAdmission {
         while (true) {
             List<String> signaled = terminateClients(session);
             emptyChecks = signaled.isEmpty() ? emptyChecks + 1 : 0;
-            if (emptyChecks == 2 || (timeout.hasPassed() && !signaled.isEmpty())) {
+            boolean areSessionsStuck = !signaled.isEmpty() && timeout.hasPassed();
+            if (emptyChecks == 2 || areSessionsStuck) {
                 return signaled;
             }
             if (signaled.size() < fewest) {

@@ -205,10 +205,10 @@ public final class CommitWaits {
         /** Returns a regular expression for the names of the WAL senders to which this list means something else. */
         String affectedSince(Confirmation last) {
             SyncSet old = last.set();
-            if (!last.equals(new Confirmation(serverStart, epoch, old, moves))
-                    || old.acknowledgements() != set.acknowledgements()
-                    || !old.canAcknowledge()
-                    || !set.canAcknowledge()) {
+            boolean isSameServerRun = last.equals(new Confirmation(serverStart, epoch, old, moves));
+            boolean changesOnlyNames =
+                    old.acknowledgements() == set.acknowledgements() && old.canAcknowledge() && set.canAcknowledge();
+            if (!isSameServerRun || !changesOnlyNames) {
                 return ALL_SENDERS;
             }
             return Stream.concat(old.standbys().stream(), set.standbys().stream())

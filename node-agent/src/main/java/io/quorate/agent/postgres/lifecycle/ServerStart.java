@@ -288,7 +288,8 @@ public final class ServerStart {
                 requireClientSessions(deadline);
                 return true;
             } catch (SQLException e) {
-                if (deadline.hasPassed() || (e instanceof RefusedByServer && rejectionTimeout.hasPassed())) {
+                boolean staysRejected = e instanceof RefusedByServer && rejectionTimeout.hasPassed();
+                if (deadline.hasPassed() || staysRejected) {
                     throw new OperationFailed("PostgreSQL has started, but the agent could not connect", e);
                 }
             }

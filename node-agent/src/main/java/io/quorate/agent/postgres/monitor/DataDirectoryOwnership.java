@@ -194,14 +194,19 @@ public final class DataDirectoryOwnership {
      * ever run.
      */
     private boolean isUnused() throws IOException {
-        return !DataDirectoryProbe.exists(files.data().resolve("PG_VERSION"))
-                || (rejoin.operation().filter(Initialisation.OPERATION::equals).isPresent()
-                        && !DataDirectoryProbe.exists(files.data().resolve("postmaster.opts")));
+        return !DataDirectoryProbe.exists(files.data().resolve("PG_VERSION")) || isUnfinishedInitdb();
+    }
+
+    /** Returns true if this node's initdb was interrupted, and no server has run in the directory since. */
+    private boolean isUnfinishedInitdb() throws IOException {
+        return rejoin.operation().filter(Initialisation.OPERATION::equals).isPresent()
+                && !DataDirectoryProbe.exists(files.data().resolve("postmaster.opts"));
     }
 
     private boolean belongsToCluster(Optional<Long> present) throws IOException {
         boolean isFenced = fence.isMarked();
-        if (isFenced && present.isPresent() && (present.equals(clusterSystem) || isPreviousSystem(present))) {
+        boolean isKnownSystem = present.isPresent() && (present.equals(clusterSystem) || isPreviousSystem(present));
+        if (isFenced && isKnownSystem) {
             return true;
         }
         ServerProcesses running = processFinder.get();
@@ -254,8 +259,13 @@ public final class DataDirectoryOwnership {
                 && !hasHadData()
                 && present.isPresent()
                 && !isOtherSystem(present)
-                && (isStandby() ? hasClusterData : fence.hasNoSignalFiles() && !isFollowing)
+                && hasAdoptableRole()
                 && processFinder.get().all().isEmpty();
+    }
+
+    /** A standby can join a cluster that has data. A primary's data cannot be adopted by a standby cluster. */
+    private boolean hasAdoptableRole() throws IOException {
+        return isStandby() ? hasClusterData : fence.hasNoSignalFiles() && !isFollowing;
     }
 
     private boolean isStandby() {
