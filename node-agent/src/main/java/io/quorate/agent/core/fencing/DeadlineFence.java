@@ -11,8 +11,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Enforces the end of a lease inside the agent. The thread {@code lease-deadline} kills PostgreSQL when the deadline of
- * the {@link LeaseClock} has passed. It never waits for another thread or takes another thread's locks, and the fence
- * action that it runs must not do so either.
+ * the {@link LeaseClock} has passed. It waits for no other thread before its first attempt, and the fence action that
+ * it runs must not do so either. It logs only afterwards, because logging can block.
  *
  * <p>It fences once for each deadline, and retries for as long as fencing fails and the deadline is unchanged. It
  * checks every 50 ms while a lease is held, because a suspended machine can resume after its deadline. If the clock

@@ -31,7 +31,7 @@ import org.slf4j.event.Level;
 
 /**
  * The coordinator's part of the control loop. It maintains the timers, evaluates the cluster rule table, and proposes
- * commands. Every timer restarts when this node becomes the Raft leader, so the observations of an earlier coordinator
+ * commands. The timers of the lease and of the election restart when this node becomes the Raft leader, so the observations of an earlier coordinator
  * are never used. Confined to the loop thread.
  */
 public final class Coordinator {
@@ -42,7 +42,7 @@ public final class Coordinator {
     private static final Set<String> REFUSING = Set.of("C06", "C09");
 
     /** The rule that only waits in a situation where eager failover would act. */
-    private static final String WATCHING = "C15";
+    private static final String EAGER_FAILOVER_TRIAL_RULE = "C15";
 
     private final NodeId self;
     private final ClusterCommand bootstrapCommand;
@@ -51,7 +51,7 @@ public final class Coordinator {
     private final Journal journal;
     private final LoopExecutor wake;
     private final Stopwatch leading;
-    private final Stopwatch leaseSilence;
+    private final Stopwatch sinceLastRenewal;
     private final Stopwatch withoutHolder;
     private final Stopwatch switchover;
     private final Stopwatch sinceTransfer;
@@ -83,14 +83,14 @@ public final class Coordinator {
         this.journal = journal;
         this.wake = wake;
         leading = new Stopwatch(nanoTime);
-        leaseSilence = new Stopwatch(nanoTime);
+        sinceLastRenewal = new Stopwatch(nanoTime);
         withoutHolder = new Stopwatch(nanoTime);
         switchover = new Stopwatch(nanoTime);
         sinceTransfer = new Stopwatch(nanoTime);
         sinceFailedProposal = new Stopwatch(nanoTime);
     }
 
-    void update(AppliedState applied, Map<NodeId, SeenStatus> statuses, DetectorResult hearing) {
+    void update(AppliedState applied, Map<NodeId, SeenStatus> statuses, DetectorResult detection) {
         Leadership leadership = log.leadership();
         if (!leadership.isSelfReady()) {
             leading.stop();
@@ -110,7 +110,7 @@ public final class Coordinator {
             propose("C00", bootstrapCommand, note(applied.state(), "C00", bootstrapCommand, List.of()));
             return;
         }
-        CoordinatorView view = view(applied.state(), statuses, hearing);
+        CoordinatorView view = view(applied.state(), statuses, detection);
         ClusterDecision decision = ClusterRules.decide(view);
         logDecision(view, decision);
         decision.action().accept(new ActionExecutor(view, decision.ruleId())).run();
@@ -121,7 +121,7 @@ public final class Coordinator {
         seenEpoch = -1;
         seenRenewals = -1;
         leading.restart();
-        leaseSilence.restart();
+        sinceLastRenewal.restart();
         withoutHolder.stop();
         switchover.stop();
         sinceTransfer.restart();
@@ -138,7 +138,7 @@ public final class Coordinator {
         if (epoch != seenEpoch || renewals != seenRenewals || state.isLeasePaused()) {
             seenEpoch = epoch;
             seenRenewals = renewals;
-            leaseSilence.restart();
+            sinceLastRenewal.restart();
         }
         withoutHolder.track(state.isBootstrapped() && state.lease().isEmpty() && !state.isLeasePaused());
         long pending = state.switchover().map(asked -> asked.id()).orElse(0L);
@@ -160,16 +160,16 @@ public final class Coordinator {
         }
     }
 
-    private CoordinatorView view(ClusterState state, Map<NodeId, SeenStatus> statuses, DetectorResult hearing) {
+    private CoordinatorView view(ClusterState state, Map<NodeId, SeenStatus> statuses, DetectorResult detection) {
         return new CoordinatorView(
                 self,
                 new ClusterView(state, statuses, SeenStatus.FRESH),
                 leading.elapsed(),
-                leaseSilence.elapsed(),
+                sinceLastRenewal.elapsed(),
                 withoutHolder.elapsed(),
                 switchover.elapsed(),
                 sinceTransfer.elapsed(),
-                hearing,
+                detection,
                 isEagerFailoverConfigured);
     }
 
@@ -194,8 +194,8 @@ public final class Coordinator {
                     decision.ruleId(),
                     "did not grant the lease: " + text,
                     ClusterFactsText.facts(view)));
-        } else if (WATCHING.equals(decision.ruleId())) {
-            journal.note(Note.ofRule(view.state().lastEpoch(), WATCHING, text, ClusterFactsText.facts(view)));
+        } else if (EAGER_FAILOVER_TRIAL_RULE.equals(decision.ruleId())) {
+            journal.note(Note.ofRule(view.state().lastEpoch(), EAGER_FAILOVER_TRIAL_RULE, text, ClusterFactsText.facts(view)));
         }
     }
 

@@ -59,6 +59,7 @@ public final class WalReceiverStop {
             context.live().promise().raise(promised);
             new ManagedFiles(context).cleanAutoConfig(context.files().data());
             context.live().clearUpstream();
+            // If this node is promoted next, it must acknowledge no commit until it has its own synchronous standbys.
             context.live().writeStandbys(SyncList.blocked());
             context.live().reload(session, deadline);
             awaitPostmaster(deadline);
@@ -90,7 +91,7 @@ public final class WalReceiverStop {
     }
 
     /**
-     * Waits for the usual final state. A startup process that sleeps between two attempts has no WAL receiver, has
+     * Waits until the startup process sleeps before its next attempt to get WAL. A startup process that sleeps between two attempts has no WAL receiver, has
      * requested none, and reads its configuration before the next attempt (WaitForWALToBecomeAvailable). A startup
      * process that waits for a stream may have requested a receiver that is not visible yet.
      *
