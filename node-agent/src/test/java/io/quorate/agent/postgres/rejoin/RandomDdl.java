@@ -29,6 +29,10 @@ final class RandomDdl {
     private final Random random;
     private final Path root;
     private final int version;
+
+    /** True for every second seed, because the commands that require a clone would otherwise occur in most runs. */
+    private final boolean avoidsClone;
+
     private final List<String> commands = new ArrayList<>();
     private final Set<String> copiedTemplates = new HashSet<>();
     private final Set<String> movedDatabases = new HashSet<>();
@@ -48,6 +52,7 @@ final class RandomDdl {
 
     RandomDdl(long seed, TestServer primary, Path root) {
         this.random = new Random(new SplittableRandom(seed).nextLong());
+        this.avoidsClone = seed % 2 == 1;
         this.server = primary;
         this.root = root;
         this.version = Integer.parseInt(primary.query("SHOW server_version_num").get(0)) / 10_000;
@@ -64,7 +69,7 @@ final class RandomDdl {
         commands.add("-- " + next);
         for (int i = 0; i < count; i++) {
             String database = pick(databases.keySet());
-            if (random.nextInt(6) == 0) {
+            if (random.nextInt(4) == 0) {
                 changeDatabases(database);
             } else {
                 changeTables(database);
@@ -104,9 +109,11 @@ final class RandomDdl {
         }
     }
 
-    private void createDatabase(String template) {
+    private void createDatabase(String wantedTemplate) {
         String name = newName("d");
         boolean copiesFiles = random.nextBoolean() || version < 15;
+        boolean needsUnchangedTemplate = avoidsClone && copiesFiles && side == Side.NEW_PRIMARY;
+        String template = needsUnchangedTemplate ? "template1" : wantedTemplate;
         String strategy = version < 15 ? "" : " STRATEGY " + (copiesFiles ? "FILE_COPY" : "WAL_LOG");
         execute("postgres", "CREATE DATABASE " + name + " TEMPLATE " + template + strategy);
         databases.put(name, databases.getOrDefault(template, new Database(DEFAULT, List.of())));
@@ -116,11 +123,15 @@ final class RandomDdl {
     }
 
     private void move(String name) {
+        boolean isMovedBack = side == Side.OLD_PRIMARY && !movedDatabases.add(name);
+        boolean isHarmful = side == Side.NEW_PRIMARY || isMovedBack;
+        if (isHarmful && avoidsClone) {
+            return;
+        }
+        mayNeedClone |= isHarmful;
         String tablespace = database(name).tablespace().equals(DEFAULT) ? FOR_DATABASES : DEFAULT;
         execute("postgres", "ALTER DATABASE " + name + " SET TABLESPACE " + tablespace);
         databases.put(name, new Database(tablespace, database(name).tables()));
-        boolean isMovedBack = side == Side.OLD_PRIMARY && !movedDatabases.add(name);
-        mayNeedClone |= side == Side.NEW_PRIMARY || isMovedBack;
     }
 
     /** The servers share one host, so a tablespace that both will have must be inside the data directory, or be dropped. */
