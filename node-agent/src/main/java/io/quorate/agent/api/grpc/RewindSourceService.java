@@ -31,7 +31,6 @@ import io.quorate.proto.v1.GapVerdict;
 import io.quorate.proto.v1.RelationGap;
 import io.quorate.proto.v1.RewindSourceServiceGrpc;
 import java.io.IOException;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -121,7 +120,7 @@ public final class RewindSourceService extends RewindSourceServiceGrpc.RewindSou
                     .answer(decode(request, context.settings().node()))
                     .forEach(verdict -> reply.addVerdicts(encode(verdict)));
             return reply.build();
-        } catch (IOException | SQLException | OperationFailed e) {
+        } catch (IOException | OperationFailed e) {
             LOG.atInfo().log("could not determine for a rewind why relation data is missing: {}", e.toString());
             throw Refusals.refused("could not determine why relation data is missing: " + e.getMessage());
         } catch (InterruptedException e) {

@@ -35,7 +35,7 @@ public final class RemovalEvidence {
 
     /** Returns one verdict for each gap. */
     public List<Verdict> answer(Question question)
-            throws IOException, SQLException, OperationFailed, InterruptedException {
+            throws IOException, OperationFailed, InterruptedException {
         if (!DataDirectoryProbe.systemIdentifier(context.files()).equals(Optional.of(question.system()))) {
             throw new OperationFailed("this node's data belongs to another database system");
         }
@@ -44,7 +44,7 @@ public final class RemovalEvidence {
                 : fromCatalogs(question);
     }
 
-    private List<Verdict> fromCatalogs(Question question) throws SQLException {
+    private List<Verdict> fromCatalogs(Question question) throws OperationFailed {
         Deadline deadline = Deadline.in(CATALOG_TIMEOUT);
         List<RelationPath> paths =
                 question.gaps().stream().map(MissingData::path).toList();
@@ -57,6 +57,8 @@ public final class RemovalEvidence {
                         case UNKNOWN -> Verdict.UNKNOWN;
                     })
                     .toList();
+        } catch (SQLException e) {
+            throw new OperationFailed("could not read the catalogs", e);
         }
     }
 

@@ -29,7 +29,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -123,7 +122,7 @@ public final class TestServers implements AutoCloseable {
                 if (server.settings().node().equals(source)) {
                     try {
                         return Optional.of(new RemovalEvidence(server.server().context()).answer(question));
-                    } catch (IOException | SQLException | OperationFailed e) {
+                    } catch (IOException | OperationFailed e) {
                         throw new AssertionError("the agent of " + source + " could not answer", e);
                     }
                 }
