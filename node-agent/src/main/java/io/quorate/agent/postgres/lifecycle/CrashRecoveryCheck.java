@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
+import io.quorate.agent.postgres.datadir.DatabaseDirectories;
 import io.quorate.agent.postgres.format.BackupLabel;
 import io.quorate.agent.postgres.format.ControlData;
 import io.quorate.agent.postgres.health.KnownDamage;
@@ -15,11 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -83,7 +80,7 @@ final class CrashRecoveryCheck {
             return Optional.empty();
         }
         // A copy in a later segment was replayed after the first segment had been written.
-        boolean mayHaveLaterCopy = hasDatabaseCreatedSince(
+        boolean mayHaveLaterCopy = DatabaseDirectories.hasNewerThan(data, 
                 Files.getLastModifiedTime(firstSegment.get()).toInstant().minus(TIME_RESOLUTION));
         Lsn endOfFirstSegment = new Lsn(control.redo().value() | (control.walSegmentBytes() - 1));
         FileCopies copies = FileCopies.forCrashRecovery(control.recoveryEnd()
@@ -100,30 +97,5 @@ final class CrashRecoveryCheck {
                 .filter(directory -> Files.notExists(directory.in(data, tablespaceDirectory)))
                 .forEach(copies::removed);
         return copies.damage();
-    }
-
-    /** Uses the file PG_VERSION of each database, which is written only when its directory is created or copied. */
-    private boolean hasDatabaseCreatedSince(Instant time) throws IOException {
-        List<Path> parents = new ArrayList<>(List.of(data.resolve("base")));
-        entries(data.resolve("pg_tblspc")).forEach(link -> parents.add(link.resolve(tablespaceDirectory)));
-        for (Path parent : parents) {
-            for (Path database : entries(parent)) {
-                Path version = database.resolve("PG_VERSION");
-                if (Files.exists(version)
-                        && Files.getLastModifiedTime(version).toInstant().isAfter(time)) {
-                    return true;
-                }
-            }
-        }
-        return false;
-    }
-
-    private static List<Path> entries(Path directory) throws IOException {
-        if (!Files.isDirectory(directory)) {
-            return List.of();
-        }
-        try (Stream<Path> entries = Files.list(directory)) {
-            return entries.toList();
-        }
     }
 }

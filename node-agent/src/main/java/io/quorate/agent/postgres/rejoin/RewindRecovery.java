@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.rejoin;
 import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.postgres.config.ForeignSettings;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.DatabaseDirectories;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.Problems.ProgressNote;
@@ -63,6 +64,7 @@ final class RewindRecovery {
         boolean isComplete = false;
         try {
             new SavedFiles(context).discard();
+            DatabaseDirectories.addVersionFiles(context.files().data(), context.writer());
             new SlotCopies(context).stage(upstream, Deadline.in(SLOT_COPY_TIMEOUT));
             start();
             context.rejoin().reached(Boundary.CONSISTENT);

@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.rewind;
 
 import io.quorate.agent.os.DurableFiles;
-import io.quorate.agent.os.SmallFiles;
+import io.quorate.agent.postgres.datadir.DatabaseDirectories;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
@@ -36,7 +36,6 @@ import java.util.stream.LongStream;
  */
 public final class RelationSizes {
     private static final Pattern MAIN_FORK = Pattern.compile("([0-9]{1,10})(?:\\.([1-9][0-9]{0,8}))?");
-    private static final String TABLESPACES = "pg_tblspc";
     private static final String END_OF_LIST = "";
     private static final int BATCH_FILES = 5000;
 
@@ -205,7 +204,7 @@ public final class RelationSizes {
     }
 
     private String tablespaces() throws IOException {
-        return subdirectories(data.resolve(TABLESPACES), "*").stream()
+        return DatabaseDirectories.tablespacesOf(data).stream()
                 .map(link -> String.valueOf(link.getFileName()))
                 .sorted()
                 .toList()
@@ -215,22 +214,7 @@ public final class RelationSizes {
     /** Returns {@code global} and the directory of each database in each tablespace. */
     private List<Path> directories() throws IOException {
         List<Path> all = new ArrayList<>(List.of(data.resolve("global")));
-        all.addAll(subdirectories(data.resolve("base"), "[0-9]*"));
-        String version = SmallFiles.readString(data.resolve("PG_VERSION")).strip();
-        for (Path tablespace : subdirectories(data.resolve(TABLESPACES), "*")) {
-            for (Path ofVersion : subdirectories(tablespace, "PG_" + version + "_*")) {
-                all.addAll(subdirectories(ofVersion, "[0-9]*"));
-            }
-        }
+        all.addAll(DatabaseDirectories.in(data));
         return all;
-    }
-
-    private static List<Path> subdirectories(Path directory, String glob) throws IOException {
-        List<Path> found = new ArrayList<>();
-        try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, glob)) {
-            entries.forEach(found::add);
-        }
-        found.removeIf(entry -> !Files.isDirectory(entry));
-        return found;
     }
 }

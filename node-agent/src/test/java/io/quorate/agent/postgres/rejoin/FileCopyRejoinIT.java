@@ -91,6 +91,17 @@ class FileCopyRejoinIT {
     }
 
     @Test
+    void a_database_that_the_old_primary_has_dropped_is_restored_by_the_rewind() throws IOException {
+        pair.disconnect();
+        a.execute("DROP DATABASE shop");
+        pair.failOver();
+
+        assertThat(pair.rejoin()).isEmpty();
+
+        pair.assertSameData(a, b);
+    }
+
+    @Test
     void the_comparison_alone_finds_a_moved_database() throws Exception {
         pair.disconnect();
         pair.failOver();
