@@ -26,8 +26,10 @@ public final class Promises {
         Map<NodeId, Incarnation> incarnations = new HashMap<>();
         promises.forEach(promise -> incarnations.put(promise.node(), promise.incarnation()));
         Optional<SyncReplication> record = state.sync();
-        return record.isPresent()
-                && (record.get().isSatisfiedBy(incarnations) || isLastHolderAmong(state, record.get(), promises));
+        if (record.isEmpty()) {
+            return false;
+        }
+        return record.get().isSatisfiedBy(incarnations) || isLastHolderAmong(state, record.get(), promises);
     }
 
     private static boolean isLastHolderAmong(ClusterState state, SyncReplication record, Collection<Promise> promises) {

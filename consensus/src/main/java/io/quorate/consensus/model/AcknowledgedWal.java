@@ -53,9 +53,9 @@ public record AcknowledgedWal(WalPosition position, Epoch epoch, long promotionI
 
     /** Returns true if the promotion is missing from the history, and is too recent to have been dropped from it. */
     public boolean isForeignTo(ClusterState state) {
-        return state.history().stream().noneMatch(this::belongsTo)
-                && (state.history().isEmpty()
-                        || !state.history().get(0).timeline().isAfter(position.timeline()));
+        boolean isOlderThanHistory =
+                !state.history().isEmpty() && state.history().get(0).timeline().isAfter(position.timeline());
+        return state.history().stream().noneMatch(this::belongsTo) && !isOlderThanHistory;
     }
 
     /** Returns the timeline on which the cluster has continued without these commits, provided that they are lost. */

@@ -86,7 +86,9 @@ public record SyncReplication(
      * which each node promised.
      */
     public boolean isSatisfiedBy(Map<NodeId, Incarnation> promised) {
-        return incarnation.equals(promised.get(holder)) || (!isAlone() && countOf(promised) >= promises);
+        boolean hasHolderPromised = incarnation.equals(promised.get(holder));
+        boolean haveEnoughMembersPromised = !isAlone() && countOf(promised) >= promises;
+        return hasHolderPromised || haveEnoughMembersPromised;
     }
 
     /** Returns the number of promises that come from a recorded member with the recorded incarnation. */

@@ -60,7 +60,8 @@ public final class WalHistory {
             return exact;
         }
         Map.Entry<Long, Epoch> lower = epochs.floorEntry(timeline.number());
-        return lower != null && isSyncRecordLost && isBeforeLastReserved(timeline) ? lower.getValue() : Epoch.NONE;
+        boolean mayHaveLostReservation = isSyncRecordLost && isBeforeLastReserved(timeline);
+        return lower != null && mayHaveLostReservation ? lower.getValue() : Epoch.NONE;
     }
 
     /**

@@ -27,9 +27,13 @@ public final class AcknowledgementTransitions {
         Acknowledgements known = state.acknowledgements();
         Optional<Timeline> newest =
                 state.history().stream().map(Promotion::timeline).reduce((earlier, later) -> later);
-        Optional<WalPosition> next = acknowledged.filter(position -> newest.equals(Optional.of(position.timeline()))
-                && !known.abandoned().contains(position.timeline())
-                && known.position().map(position::reaches).orElse(true));
+        Optional<WalPosition> next = acknowledged.filter(position -> {
+            boolean isOnNewestTimeline = newest.equals(Optional.of(position.timeline()));
+            boolean isAbandoned = known.abandoned().contains(position.timeline());
+            boolean reachesKnownPosition =
+                    known.position().map(position::reaches).orElse(true);
+            return isOnNewestTimeline && !isAbandoned && reachesKnownPosition;
+        });
         return next.isPresent() ? known.withPosition(next) : known;
     }
 

@@ -78,14 +78,19 @@ public final class Invariants {
      * identifier to the new one.
      */
     private static boolean isReplaced(ClusterState before, ClusterState after) {
-        return !after.replacements().equals(before.replacements())
-                && after.lastReplacement()
-                        .filter(last -> before.systemIdentifier().equals(Optional.of(last.before()))
-                                && after.systemIdentifier().equals(Optional.of(last.after()))
-                                && after.lease()
-                                        .filter(lease -> lease.isHeldBy(last.holder(), last.epoch()))
-                                        .isPresent())
-                        .isPresent();
+        if (after.replacements().equals(before.replacements())) {
+            return false;
+        }
+        return after.lastReplacement()
+                .filter(last -> {
+                    boolean leadsFromOldToNew = before.systemIdentifier().equals(Optional.of(last.before()))
+                            && after.systemIdentifier().equals(Optional.of(last.after()));
+                    boolean isByHolder = after.lease()
+                            .filter(lease -> lease.isHeldBy(last.holder(), last.epoch()))
+                            .isPresent();
+                    return leadsFromOldToNew && isByHolder;
+                })
+                .isPresent();
     }
 
     /**
@@ -134,10 +139,13 @@ public final class Invariants {
         violations.addUnless(
                 after.desiredPolicy().settings().equals(after.settings()),
                 "the settings differ from the last version of the policy");
+        boolean keepsActivePolicy =
+                after.policies().activeNumber() == before.policies().activeNumber();
+        boolean activatesDesiredPolicy =
+                after.policies().activeNumber() == before.policies().number();
         violations.addUnless(
-                after.policies().activeNumber() == before.policies().activeNumber()
-                        || (after.policies().activeNumber() == before.policies().number()
-                                && after.established().isPresent()),
+                keepsActivePolicy
+                        || (activatesDesiredPolicy && after.established().isPresent()),
                 "a policy became active that was not desired, or outside an established epoch");
         violations.addUnless(
                 !after.policies().isPending() || after.suspectedAtRenewal().isEmpty(),
@@ -151,8 +159,9 @@ public final class Invariants {
                 isSame || isNext,
                 "the epoch changed from " + before.lastEpoch() + " to " + after.lastEpoch()
                         + " instead of increasing by one");
+        boolean hasLeaseOrSyncRecord = after.lease().isPresent() || after.sync().isPresent();
         violations.addUnless(
-                !after.isFollowing() || (after.lease().isEmpty() && after.sync().isEmpty()),
+                !after.isFollowing() || !hasLeaseOrSyncRecord,
                 "a standby cluster has a lease holder or synchronous standbys");
         if (isNext && !after.isFollowing()) {
             violations.addUnless(
@@ -205,15 +214,17 @@ public final class Invariants {
                 now.renewals() == old.renewals() || now.renewals() == old.renewals() + 1,
                 "the renewal count changed from " + old.renewals() + " to " + now.renewals()
                         + " instead of increasing by one");
+        boolean isShortened = now.duration().compareTo(old.duration()) < 0;
+        boolean mayBeShortened =
+                now.renewals() > old.renewals() && after.formatVersion() >= ClusterCommand.RENEWAL_FORMAT;
+        boolean lastsConfiguredDuration =
+                now.duration().compareTo(after.settings().leaseDuration()) >= 0;
         violations.addUnless(
-                now.duration().compareTo(old.duration()) >= 0
-                        || (now.renewals() > old.renewals()
-                                && after.formatVersion() >= ClusterCommand.RENEWAL_FORMAT
-                                && now.duration().compareTo(after.settings().leaseDuration()) >= 0),
+                !isShortened || (mayBeShortened && lastsConfiguredDuration),
                 "the lease was shortened within its epoch");
+        boolean hasValidPredecessor = now.predecessor().equals(old.predecessor()) || isReplaced(before, after);
         violations.addUnless(
-                now.possibleLossBytes() == old.possibleLossBytes()
-                        && (now.predecessor().equals(old.predecessor()) || isReplaced(before, after)),
+                now.possibleLossBytes() == old.possibleLossBytes() && hasValidPredecessor,
                 "the possible WAL loss or the predecessor of the lease changed within its epoch");
     }
 
@@ -233,13 +244,14 @@ public final class Invariants {
                     "the lease holder is suspected although eager failover is disabled, the epoch is not established, or the cluster is paused");
         }
         if (before.suspectedAtRenewal().isPresent() && after.lastEpoch().equals(before.lastEpoch())) {
-            violations.addUnless(
-                    after.lease()
-                            .filter(lease -> lease.isSuspected()
-                                    == (lease.renewals()
-                                            > before.suspectedAtRenewal().get()))
-                            .isEmpty(),
-                    "a suspicion of the lease holder ended without a lease renewal, or continued after one");
+            after.lease().ifPresent(lease -> {
+                boolean isRenewed =
+                        lease.renewals() > before.suspectedAtRenewal().orElseThrow();
+                boolean hasSuspicionEnded = !lease.isSuspected();
+                violations.addUnless(
+                        hasSuspicionEnded == isRenewed,
+                        "a suspicion of the lease holder ended without a lease renewal, or continued after one");
+            });
         }
     }
 
@@ -268,11 +280,12 @@ public final class Invariants {
         violations.addUnless(
                 after.pause().kind() != Kind.RESUMING || after.lease().isPresent(),
                 "the cluster is resuming, but there is no lease holder to complete the resume");
+        boolean hadPausedLease = before.isLeasePaused() && before.lease().isPresent();
+        boolean isSameLease =
+                after.lease().map(Lease::epoch).equals(before.lease().map(Lease::epoch));
+        boolean isReleased = after.vacancy().filter(Vacancy::released).isPresent();
         violations.addUnless(
-                !before.isLeasePaused()
-                        || before.lease().isEmpty()
-                        || after.lease().map(Lease::epoch).equals(before.lease().map(Lease::epoch))
-                        || after.vacancy().filter(Vacancy::released).isPresent(),
+                !hadPausedLease || isSameLease || isReleased,
                 "a paused lease has ended although it was neither released nor declared down");
     }
 
@@ -287,13 +300,12 @@ public final class Invariants {
                 after.lastSwitchover().isEmpty()
                         || after.lastSwitchover().get().switchover().id() <= after.lastSwitchoverId(),
                 "a switchover finished that was never started");
-        violations.addUnless(
-                pending.isEmpty()
-                        || after.pause().kind() != Kind.PAUSED
-                        || (after.formatVersion() >= ClusterCommand.PAUSE_FORMAT
-                                && pending.get().kind() == Switchover.Kind.SWITCHOVER
-                                && !after.pause().isStopped()),
-                "a switchover is pending while the cluster is paused");
+        if (pending.isPresent() && after.pause().kind() == Kind.PAUSED) {
+            boolean isAllowedInPause = after.formatVersion() >= ClusterCommand.PAUSE_FORMAT
+                    && pending.get().kind() == Switchover.Kind.SWITCHOVER
+                    && !after.pause().isStopped();
+            violations.addUnless(isAllowedInPause, "a switchover is pending while the cluster is paused");
+        }
     }
 
     /**
@@ -301,11 +313,10 @@ public final class Invariants {
      * afterwards, and that a finished detach is never undone.
      */
     private static void checkDetach(ClusterState before, ClusterState after, Violations violations) {
+        boolean isUnchanged =
+                after.release().equals(before.release()) && after.lastEpoch().equals(before.lastEpoch());
         violations.addUnless(
-                !before.isDetached()
-                        || (after.release().equals(before.release())
-                                && after.lastEpoch().equals(before.lastEpoch())),
-                "the cluster state changed after the cluster was detached");
+                !before.isDetached() || isUnchanged, "the cluster state changed after the cluster was detached");
         after.release().ifPresent(release -> {
             violations.addUnless(
                     release.isFinished()
@@ -346,13 +357,13 @@ public final class Invariants {
     /** Checks that after a replacement of the database, an election can count only on the node that has the new one. */
     private static void checkReplacement(ClusterState before, ClusterState after, Violations violations) {
         Lease lease = after.lease().orElseThrow();
+        boolean recordsOnlyHolder = after.sync()
+                .filter(sync -> sync.isAlone() && sync.holder().equals(lease.holder()))
+                .isPresent();
+        boolean hasNoOldPositions =
+                lease.position().isEmpty() && lease.predecessor().isEmpty();
         violations.addUnless(
-                after.sync()
-                                .filter(sync -> sync.isAlone() && sync.holder().equals(lease.holder()))
-                                .isPresent()
-                        && lease.position().isEmpty()
-                        && lease.predecessor().isEmpty(),
-                "the cluster still relies on the replaced database");
+                recordsOnlyHolder && hasNoOldPositions, "the cluster still relies on the replaced database");
         if (!after.lastEpoch().equals(before.lastEpoch())) {
             violations.addUnless(
                     before.lease().isEmpty()
@@ -388,12 +399,13 @@ public final class Invariants {
         if (before.sync().isPresent() && after.sync().isPresent()) {
             SyncReplication old = before.sync().get();
             SyncReplication now = after.sync().get();
+            boolean isOfLaterEpoch = now.epoch().compareTo(old.epoch()) > 0;
+            boolean isNextRevision = now.revision() == old.revision() + 1
+                    && now.epoch().equals(old.epoch())
+                    && now.holder().equals(old.holder())
+                    && now.incarnation().equals(old.incarnation());
             violations.addUnless(
-                    now.epoch().compareTo(old.epoch()) > 0
-                            || (now.revision() == old.revision() + 1
-                                    && now.epoch().equals(old.epoch())
-                                    && now.holder().equals(old.holder())
-                                    && now.incarnation().equals(old.incarnation())),
+                    isOfLaterEpoch || isNextRevision,
                     "the synchronous replication record of " + old.holder() + " in epoch " + old.epoch()
                             + " was replaced out of order by that of " + now.holder() + " in epoch " + now.epoch());
         }

@@ -86,7 +86,9 @@ final class LeaseTransitions {
         if (refusal.isPresent()) {
             return CommandPreconditions.refused(state, refusal.get());
         }
-        if (state.isDemoting() && command.finalPosition().isPresent() && !state.isLeasePaused()) {
+        boolean completesDemotion =
+                state.isDemoting() && command.finalPosition().isPresent() && !state.isLeasePaused();
+        if (completesDemotion) {
             return Transition.applied(SourceTransitions.demoted(state, command.finalPosition()));
         }
         Lease lease = state.lease().orElseThrow();

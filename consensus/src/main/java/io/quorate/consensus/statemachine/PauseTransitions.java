@@ -22,7 +22,8 @@ final class PauseTransitions {
      * (POLICY_CHANGED), because the renewal that ends the pause subtracts the desired margin from it.
      */
     static Transition pause(ClusterState state, PauseCluster command) {
-        if (state.pause().kind() == Kind.PAUSED && (state.pause().isStopped() || !command.isStop())) {
+        boolean beginsStop = command.isStop() && !state.pause().isStopped();
+        if (state.pause().kind() == Kind.PAUSED && !beginsStop) {
             return Transition.rejected(
                     state,
                     Code.PAUSED,
@@ -32,9 +33,10 @@ final class PauseTransitions {
         if (refusal.isPresent()) {
             return CommandPreconditions.refused(state, refusal.get());
         }
-        if (state.lease()
+        boolean isLeaseTooShort = state.lease()
                 .filter(lease -> lease.duration().compareTo(state.settings().leaseDuration()) < 0)
-                .isPresent()) {
+                .isPresent();
+        if (isLeaseTooShort) {
             return Transition.rejected(state, Code.POLICY_CHANGED, LegacyText.DURATION_NOT_RENEWED);
         }
         PauseState paused =

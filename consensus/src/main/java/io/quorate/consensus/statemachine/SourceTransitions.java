@@ -38,12 +38,14 @@ final class SourceTransitions {
         boolean isFailover = command instanceof ClusterCommand.GrantLease
                 || (command instanceof ClusterCommand.BeginSwitchover begin
                         && begin.kind() == Switchover.Kind.FAILOVER);
+        boolean isNewReplacement = command instanceof ClusterCommand.ReplaceDatabase replace
+                && !state.lastReplacement().equals(Optional.of(replace.replacement()));
         boolean needsPrimary = isFailover
                 || command instanceof ClusterCommand.BeginSwitchover
                 || command instanceof ClusterCommand.ReleaseCluster
-                || (command instanceof ClusterCommand.ReplaceDatabase replace
-                        && !state.lastReplacement().equals(Optional.of(replace.replacement())));
-        return needsPrimary && (state.isFollowing() || (state.isDemoting() && !isFailover))
+                || isNewReplacement;
+        boolean interferesWithDemotion = state.isDemoting() && !isFailover;
+        return needsPrimary && (state.isFollowing() || interferesWithDemotion)
                 ? CommandPreconditions.refuse(
                         Code.NO_LEASE,
                         "this is a standby cluster, or is becoming one: run 'clusterctl standby-cluster promote' first")
@@ -68,7 +70,8 @@ final class SourceTransitions {
                                             .withProof(former.provenDemotion())))
                             .build());
         }
-        if (!state.isFollowing() && !(state.isDemoting() && command instanceof SourceCommand.Report)) {
+        boolean isReportDuringDemotion = state.isDemoting() && command instanceof SourceCommand.Report;
+        if (!state.isFollowing() && !isReportDuringDemotion) {
             return Transition.rejected(state, Code.LEASE_IS_HELD, "this is not a standby cluster");
         }
         return command instanceof SourceCommand.Report report

@@ -167,9 +167,9 @@ final class SyncTransitions {
             case QUORUM -> Math.min(configured, available);
             case STRICT -> configured;
         };
-        boolean isFit =
-                command.acknowledgements() == expected && expected <= available && (expected > 0 || available == 0);
-        return isFit
+        boolean hasEnoughStandbys = expected <= available;
+        boolean namesStandbysWithoutWaiting = expected == 0 && available > 0;
+        return command.acknowledgements() == expected && hasEnoughStandbys && !namesStandbysWithoutWaiting
                 ? Optional.empty()
                 : CommandPreconditions.refuse(
                         Code.QUORUM_NOT_SAFE,
