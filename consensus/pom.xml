@@ -118,6 +118,10 @@
               <targetTests>
                 <param>io.quorate.consensus.statemachine.*Test</param>
               </targetTests>
+              <!-- The random walk reaches almost every mutant, and takes seconds for each one that survives. -->
+              <excludedTestClasses>
+                <param>io.quorate.consensus.statemachine.RandomWalkTest</param>
+              </excludedTestClasses>
             </configuration>
           </plugin>
         </plugins>
