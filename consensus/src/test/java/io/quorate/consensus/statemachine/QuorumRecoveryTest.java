@@ -30,6 +30,7 @@ import io.quorate.consensus.command.CommandSamples;
 import io.quorate.consensus.command.Evidence;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.command.Rejection.Code;
+import io.quorate.consensus.model.ClusterRelease;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.DecisionLog;
@@ -37,9 +38,11 @@ import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.LoggedDecision;
 import io.quorate.consensus.model.Lsn;
+import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.MoveCounts;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.ReservedTimeline;
+import io.quorate.consensus.model.StateBuilder;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.SyncReplication;
 import io.quorate.consensus.model.Timeline;
@@ -252,6 +255,44 @@ class QuorumRecoveryTest {
         ClusterCommand.FoundCluster bootstrap = new ClusterCommand.FoundCluster(
                 "orders", List.of(data(NODE_A)), healthy().settings());
         applied(ClusterState.EMPTY, bootstrap);
+    }
+
+    @Test
+    void refuses_a_recovered_state_in_which_a_node_may_be_writable_or_an_old_epoch_continues() {
+        ClusterState valid = withoutA();
+        Optional<ReservedTimeline> ofOldEpoch = healthy().lastTimeline();
+        for (StateBuilder wrong : List.of(
+                valid.change().cluster(""),
+                valid.change().lastEpoch(EPOCH).lastTimeline(ofOldEpoch).unreported(List.of()),
+                valid.change().lease(healthy().lease()),
+                valid.change().release(Optional.of(new ClusterRelease(NODE_A, EPOCH, "ops", true))),
+                valid.change()
+                        .switchover(switchingOver(Switchover.Kind.FAILOVER).switchover()),
+                valid.change().pause(paused().pause()),
+                valid.change().unreported(List.of(new ReservedTimeline(FIRST, new Timeline(3)))))) {
+            refused(ClusterState.EMPTY, new RecoverCluster(wrong.build(), "ops", 4, 1234), Code.RECOVERY_NOT_VALID);
+        }
+    }
+
+    @Test
+    void lost_members_are_remembered_so_that_no_other_machine_takes_their_names() {
+        Member removed = data(new NodeId("node-d"));
+        ClusterState last = healthy().change().departed(List.of(removed)).build();
+
+        assertThat(QuorumRecovery.recovered(last, Set.of(NODE_A, NODE_C), "ops").departed())
+                .containsExactlyInAnyOrder(removed, data(NODE_A), data(NODE_C));
+    }
+
+    @Test
+    void a_damaged_minority_justifies_a_recovery_only_in_a_format_that_cannot_repair_a_voter() {
+        assertThat(withDamagedC(ClusterCommand.REPAIR_FORMAT - 1).survivors()).containsExactly(NODE_A, NODE_B, NODE_C);
+        assertThatThrownBy(() -> withDamagedC(ClusterCommand.REPAIR_FORMAT))
+                .hasMessageContaining("the lost or damaged members [node-c] are not a majority");
+    }
+
+    private static ClusterState withDamagedC(int format) {
+        return QuorumRecovery.recovered(
+                healthy().change().formatVersion(format).build(), Set.of(), Set.of(NODE_C), Map.of(), "ops");
     }
 
     @Test
