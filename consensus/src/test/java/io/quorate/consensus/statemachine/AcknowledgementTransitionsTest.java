@@ -63,6 +63,7 @@ class AcknowledgementTransitionsTest {
         promote(ACKNOWLEDGED);
         assertThat(OWN.isLostIn(state)).isFalse();
         assertThat(state.acknowledgements().position()).contains(ACKNOWLEDGED);
+        assertThat(state.acknowledgements().incomplete()).isEmpty();
     }
 
     @Test

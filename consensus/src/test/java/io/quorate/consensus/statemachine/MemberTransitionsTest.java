@@ -6,6 +6,7 @@ import static io.quorate.consensus.model.ClusterStates.NODE_B;
 import static io.quorate.consensus.model.ClusterStates.NODE_C;
 import static io.quorate.consensus.model.ClusterStates.WITNESS;
 import static io.quorate.consensus.model.ClusterStates.data;
+import static io.quorate.consensus.model.ClusterStates.eager;
 import static io.quorate.consensus.model.ClusterStates.established;
 import static io.quorate.consensus.model.ClusterStates.expired;
 import static io.quorate.consensus.model.ClusterStates.healthy;
@@ -23,7 +24,10 @@ import io.quorate.consensus.command.ClusterCommand.BeginSwitchover;
 import io.quorate.consensus.command.ClusterCommand.ChangeMember;
 import io.quorate.consensus.command.ClusterCommand.RecordSync;
 import io.quorate.consensus.command.ClusterCommand.RemoveMember;
+import io.quorate.consensus.command.DoubtLease;
+import io.quorate.consensus.command.RecordKeptWal;
 import io.quorate.consensus.command.Rejection.Code;
+import io.quorate.consensus.model.Acknowledgements;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.MoveCounts;
@@ -180,6 +184,16 @@ class MemberTransitionsTest {
     }
 
     @Test
+    void a_pending_switchover_protects_only_its_two_nodes() {
+        ClusterState vacant =
+                applied(switchingOver(Switchover.Kind.SWITCHOVER), new ClusterCommand.ExpireLease(EPOCH, 5));
+
+        refused(vacant, maintenance(NODE_A, true), Code.SWITCHOVER_PENDING);
+        refused(vacant, new ChangeMember(Member.Change.of(NODE_B).withPriority(0), "ops"), Code.SWITCHOVER_PENDING);
+        applied(vacant, maintenance(NODE_C, true));
+    }
+
+    @Test
     void sync_record_is_refused_after_standby_eligibility_has_changed() {
         ClusterState alone = quorum(healthy())
                 .change()
@@ -231,6 +245,15 @@ class MemberTransitionsTest {
     }
 
     @Test
+    void a_member_does_not_move_while_the_lease_holder_is_suspected() {
+        ClusterState state =
+                applied(movable().change().settings(eager().settings()).build(), new DoubtLease(EPOCH, 5));
+
+        refused(state, move(NODE_C), Code.LEASE_IS_DOUBTED);
+        applied(state, add(data(NODE_D).withRaftIncarnation(2)));
+    }
+
+    @Test
     void a_move_rejects_a_pending_record_that_counts_the_old_copy() {
         RecordSync late = new RecordSync(
                 NODE_A,
@@ -241,6 +264,18 @@ class MemberTransitionsTest {
                 movable().established().orElseThrow().revision());
         assertThat(applied(movable(), late).isReliedOn(NODE_C)).isTrue();
         refused(applied(movable(), move(NODE_C)), late, Code.RECORDED_MEANWHILE);
+    }
+
+    @Test
+    void a_moved_member_still_keeps_its_lost_commits_but_a_replaced_one_does_not() {
+        ClusterState keeping = applied(
+                movable(),
+                new ClusterCommand.UseFormat(Acknowledgements.FORMAT),
+                new RecordKeptWal(NODE_C, true, Optional.empty()));
+
+        assertThat(applied(keeping, move(NODE_C)).acknowledgements().keptBy()).containsExactly(NODE_C);
+        assertThat(applied(keeping, replace(data(NODE_C), 2)).acknowledgements().keptBy())
+                .isEmpty();
     }
 
     @Test

@@ -106,6 +106,14 @@ class PromotionTransitionsTest {
                         EPOCH, 2, NODE_A, new Timeline(3), new Timeline(2), FORK, "restarted in place", 0));
     }
 
+    /** An earlier reservation may have been used too, and an election must know the epoch of its WAL. */
+    @Test
+    void a_report_removes_only_its_own_timeline_from_the_unreported_ones() {
+        ClusterState state =
+                applied(healthy(), reserve(NODE_A, EPOCH, 3), reserve(NODE_A, EPOCH, 4), report(NODE_A, EPOCH, 4, 3));
+        assertThat(state.unreported()).containsExactly(new ReservedTimeline(EPOCH, new Timeline(3)));
+    }
+
     @Test
     void the_same_report_again_changes_nothing() {
         ClusterState state = applied(healthy(), reserve(NODE_A, EPOCH, 3), report(NODE_A, EPOCH, 3, 2));

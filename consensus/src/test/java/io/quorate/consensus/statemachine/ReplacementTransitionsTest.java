@@ -29,6 +29,7 @@ import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.util.List;
@@ -156,6 +157,15 @@ class ReplacementTransitionsTest {
         refused(vacant, restore(ClusterStates.WITNESS, EPOCH.next(), SYSTEM_IDENTIFIER), Code.UNKNOWN_MEMBER);
         refused(applied(vacant, new ClusterCommand.PauseCluster("ops")), RESTORE, Code.PAUSED);
         refused(vacant.change().formatVersion(7).build(), RESTORE, Code.NOT_UNDERSTOOD);
+    }
+
+    @Test
+    void a_restore_without_a_primary_is_refused_while_a_failover_is_pending() {
+        ClusterState pending = applied(
+                latest(quorum(expired())),
+                new ClusterCommand.BeginSwitchover(1, Switchover.Kind.FAILOVER, Optional.empty(), NODE_C, "ops"));
+
+        refused(pending, RESTORE, Code.SWITCHOVER_PENDING);
     }
 
     @Test

@@ -13,6 +13,8 @@ import static io.quorate.consensus.model.ClusterStates.incarnation;
 import static io.quorate.consensus.model.ClusterStates.position;
 import static io.quorate.consensus.model.ClusterStates.quorum;
 import static io.quorate.consensus.model.ClusterStates.sourceServer;
+import static io.quorate.consensus.model.ClusterStates.suspected;
+import static io.quorate.consensus.model.ClusterStates.switchingOver;
 import static io.quorate.consensus.statemachine.Applying.applied;
 import static io.quorate.consensus.statemachine.Applying.refused;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -25,9 +27,11 @@ import io.quorate.consensus.command.Rejection.Code;
 import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.DatabaseReplacement;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Source;
 import io.quorate.consensus.model.StandbyCluster;
+import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.util.List;
@@ -42,6 +46,8 @@ class SourceTransitionsTest {
     private static final ClusterCommand FORMAT = new ClusterCommand.UseFormat(SourceCommand.FORMAT);
     private static final ClusterCommand FOLLOW = new SourceCommand.Follow(EPOCH, SOURCE, false);
     private static final ClusterCommand PAUSE = new ClusterCommand.PauseCluster("ops");
+    private static final ClusterCommand UPGRADE =
+            new ClusterCommand.ReplaceDatabase(new DatabaseReplacement(NODE_A, EPOCH, SYSTEM_IDENTIFIER, 7, 18, "ops"));
 
     private final ClusterState demoting = applied(quorum(healthy()), FORMAT, FOLLOW);
     private final ClusterState demoted = applied(demoting, release(Optional.of(END)));
@@ -64,6 +70,43 @@ class SourceTransitionsTest {
     void a_demotion_needs_the_format_and_a_cluster_that_is_not_paused() {
         refused(healthy(), FOLLOW, Code.NOT_UNDERSTOOD);
         refused(applied(healthy(), FORMAT, PAUSE), FOLLOW, Code.PAUSED);
+    }
+
+    @Test
+    void a_demotion_does_not_begin_while_the_primary_is_about_to_change() {
+        refused(applied(switchingOver(Switchover.Kind.SWITCHOVER), FORMAT), FOLLOW, Code.SWITCHOVER_PENDING);
+        refused(applied(suspected(), FORMAT), FOLLOW, Code.LEASE_IS_DOUBTED);
+    }
+
+    @Test
+    void a_demoting_cluster_accepts_a_failover_but_no_switchover_detach_or_new_database() {
+        refused(demoting, begin(Switchover.Kind.SWITCHOVER), Code.NO_LEASE);
+        refused(demoting, new ClusterCommand.ReleaseCluster(NODE_A, EPOCH, "ops"), Code.NO_LEASE);
+        refused(demoting, UPGRADE, Code.NO_LEASE);
+        applied(demoting, begin(Switchover.Kind.FAILOVER));
+    }
+
+    @Test
+    void a_standby_cluster_accepts_no_failover_and_no_restore() {
+        DatabaseReplacement restore = new DatabaseReplacement(NODE_B, EPOCH.next(), SYSTEM_IDENTIFIER, 7, 18, "ops");
+        refused(demoted, begin(Switchover.Kind.FAILOVER), Code.NO_LEASE);
+        refused(
+                demoted,
+                new ClusterCommand.ReplaceDatabase(restore, Optional.of(incarnation(NODE_B, 2))),
+                Code.NO_LEASE);
+    }
+
+    @Test
+    void a_replacement_that_preceded_the_demotion_can_be_repeated() {
+        ClusterState state = applied(quorum(healthy()), FORMAT, UPGRADE, FOLLOW);
+        assertThat(applied(state, UPGRADE)).isEqualTo(state);
+    }
+
+    @Test
+    void a_completed_demotion_ends_a_pending_failover() {
+        ClusterState state = applied(demoting, begin(Switchover.Kind.FAILOVER), release(Optional.of(END)));
+        assertThat(state.switchover()).isEmpty();
+        assertThat(state.lastSwitchover().orElseThrow().succeeded()).isFalse();
     }
 
     @Test
@@ -173,6 +216,13 @@ class SourceTransitionsTest {
     }
 
     @Test
+    void a_promotion_counts_only_the_copies_of_members() {
+        ClusterState state = applied(demoted, new ClusterCommand.RemoveMember(NODE_C, "ops"));
+        refused(state, promote(state, 2, true, NODE_C), Code.UNKNOWN_MEMBER);
+        refused(state, promote(state, 2, true, NODE_A, NODE_C), Code.UNKNOWN_MEMBER);
+    }
+
+    @Test
     void only_a_complete_copy_can_replace_the_first_lease_holder() {
         ClusterState vacant = applied(
                 demoted, promote(demoted, 3, false, NODE_A, NODE_B), new ClusterCommand.ExpireLease(EPOCH.next(), 0));
@@ -213,6 +263,11 @@ class SourceTransitionsTest {
                         .map(state -> SourceCodec.toProto(state.standby().orElseThrow())
                                 .getProvenDemotionTimeline()))
                 .containsExactly(3, 3, 0, 0, 0);
+    }
+
+    private static ClusterCommand begin(Switchover.Kind kind) {
+        return new ClusterCommand.BeginSwitchover(
+                1, kind, kind == Switchover.Kind.FAILOVER ? Optional.empty() : Optional.of(NODE_A), NODE_B, "ops");
     }
 
     private static ClusterCommand release(Optional<WalPosition> end) {

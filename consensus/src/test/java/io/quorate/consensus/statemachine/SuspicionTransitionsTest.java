@@ -143,6 +143,17 @@ class SuspicionTransitionsTest {
         assertThat(applied(suspected(), narrowed, byOne).lastEpoch()).isEqualTo(EPOCH.next());
     }
 
+    /** An ordinary election under async needs no quorum of promises, because the lease has ended by then. */
+    @Test
+    void an_early_grant_needs_the_recorded_promises_even_with_async_durability() {
+        ClusterState async = suspected()
+                .change()
+                .settings(ClusterStates.ASYNC.withEagerFailover(true))
+                .build();
+
+        refused(async, grant(promise(NODE_B, 5)), Code.TOO_FEW_PROMISES);
+    }
+
     @Test
     void a_grantee_that_is_behind_is_refused_and_the_lease_stays() {
         Promise ahead = new Promise(NODE_C, position("0/3000100"), incarnation(NODE_C), EPOCH.next(), Optional.of(5L));

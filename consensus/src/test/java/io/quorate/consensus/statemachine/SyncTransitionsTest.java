@@ -133,6 +133,17 @@ class SyncTransitionsTest {
     }
 
     @Test
+    void a_later_record_also_names_only_other_data_members() {
+        ClusterState state = healthy()
+                .change()
+                .members(List.of(data(NODE_A), data(NODE_B), witness(WITNESS)))
+                .build();
+        refused(state, record(SyncSet.BLOCKED, 1, NODE_A), Code.QUORUM_NOT_SAFE);
+        refused(state, record(SyncSet.BLOCKED, 1, WITNESS), Code.NOT_A_DATA_MEMBER);
+        refused(state, record(SyncSet.BLOCKED, 1, NODE_C), Code.UNKNOWN_MEMBER);
+    }
+
+    @Test
     void quorum_lowers_the_acknowledgements_only_when_there_are_fewer_standbys() {
         ClusterState two = with(Durability.QUORUM, 2, promoted());
         applied(two, establish(2, NODE_B, NODE_C));
