@@ -152,10 +152,10 @@ public record Candidacy(
     /** Returns true if clients could not reach the node, and the synchronous standbys have every acknowledged write. */
     private static boolean isBlockedAndNotNeeded(ClusterView vacant, NodeId node) {
         ClusterState state = vacant.state();
-        return (PortEvidence.seemsBlocked(vacant, node) || PortEvidence.hasJustGivenWay(vacant, node))
-                && !state.activeSettings().isAsync()
-                && state.sync().filter(record -> !record.isAlone()).isPresent()
-                && !state.isReliedOn(node);
+        boolean isBlocked = PortEvidence.seemsBlocked(vacant, node) || PortEvidence.hasJustGivenWay(vacant, node);
+        boolean standbysHaveEveryWrite = !state.activeSettings().isAsync()
+                && state.sync().filter(record -> !record.isAlone()).isPresent();
+        return isBlocked && standbysHaveEveryWrite && !state.isReliedOn(node);
     }
 
     /** Returns 0 for a node in the preferred site, 1 for a node in the site of the last primary, and 2 otherwise. */

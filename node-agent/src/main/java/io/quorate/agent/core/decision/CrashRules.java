@@ -33,7 +33,7 @@ public final class CrashRules {
     static final NodeRule RESTART_TIMED_OUT = new NodeRule(
             "N73",
             "the restart in place has exceeded primary_crash.restart_timeout and a standby can take over: kill PostgreSQL and fail over",
-            facts -> (facts.standing() == Standing.MINE_SAFE || facts.standing() == Standing.MINE_PASSED)
+            facts -> facts.hasLeaseWithDeadline()
                     && facts.is(Fact.RESTART_OVERDUE)
                     && isRestartUnfinished(facts)
                     && !facts.is(Fact.RETURNING)

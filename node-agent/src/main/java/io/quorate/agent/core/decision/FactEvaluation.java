@@ -143,8 +143,8 @@ final class FactEvaluation {
         }
         boolean isSurvivor =
                 view.state().isSyncRecordLost() && view.state().survivors().contains(view.self());
-        return (isMember || isLastHolder || isSurvivor)
-                && view.state().settings().durability() != Durability.STRICT;
+        boolean hasCountedPromise = isMember || isLastHolder || isSurvivor;
+        return hasCountedPromise && view.state().settings().durability() != Durability.STRICT;
     }
 
     /**
@@ -165,8 +165,9 @@ final class FactEvaluation {
                 .filter(lease -> lease.holder().equals(view.self()))
                 .map(Lease::epoch);
         boolean hasServed = own.isPresent() && view.memory().servedEpoch().equals(own);
-        boolean isAsync = view.state().activeSettings().isAsync();
-        if (!hasServed || !(isAsync || view.state().established().isPresent())) {
+        boolean awaitsEstablishment = !view.state().activeSettings().isAsync()
+                && view.state().established().isEmpty();
+        if (!hasServed || awaitsEstablishment) {
             return Optional.empty();
         }
         ClusterView cluster = new ClusterView(view.state(), view.others(), SeenStatus.FRESH);
@@ -210,12 +211,15 @@ final class FactEvaluation {
 
     private static boolean hasStreamed(ClusterView cluster, NodeStatus status, NodeId from) {
         boolean isConnecting = status.state() == NodeState.STREAMING || status.state() == NodeState.CATCHING_UP;
-        return isConnecting
-                && (status.upstream().equals(Optional.of(from))
-                        || cluster.cascadesFrom(status.node())
-                                .flatMap(cluster::fresh)
-                                .filter(upstream -> hasStreamed(cluster, upstream, from))
-                                .isPresent());
+        boolean isDirect = status.upstream().equals(Optional.of(from));
+        return isConnecting && (isDirect || hasStreamedThroughUpstream(cluster, status, from));
+    }
+
+    private static boolean hasStreamedThroughUpstream(ClusterView cluster, NodeStatus status, NodeId from) {
+        return cluster.cascadesFrom(status.node())
+                .flatMap(cluster::fresh)
+                .filter(upstream -> hasStreamed(cluster, upstream, from))
+                .isPresent();
     }
 
     static boolean isBeingDetached(NodeView view) {

@@ -58,11 +58,8 @@ final class GrantRules {
     }
 
     static Optional<ClusterAction> toSuccessor(CoordinatorView view) {
-        Optional<Vacancy> vacancy = view.state().vacancy();
-        if (!isVacant(view)
-                || vacancy.isEmpty()
-                || vacancy.get().successor().isEmpty()
-                || vacancy.get().expectsLastHolder()) {
+        Optional<Vacancy> vacancy = view.state().vacancy().filter(GrantRules::isHandedOver);
+        if (!isVacant(view) || vacancy.isEmpty()) {
             return Optional.empty();
         }
         NodeId successor = vacancy.get().successor().get();
@@ -93,6 +90,10 @@ final class GrantRules {
                 ? Optional.empty()
                 : Optional.of(
                         new Wait("waiting for the switchover target " + successor + " to report its WAL position"));
+    }
+
+    private static boolean isHandedOver(Vacancy vacancy) {
+        return vacancy.successor().isPresent() && !vacancy.expectsLastHolder();
     }
 
     static Optional<ClusterAction> awaitLastPrimary(CoordinatorView view) {
@@ -190,8 +191,8 @@ final class GrantRules {
                 .filter(vacancy -> !vacancy.epoch().equals(sync.epoch()))
                 .flatMap(Vacancy::completeness)
                 .isPresent();
-        boolean isExpected = hasFollowedRestart
-                || (isRepeated && sync.promises() == sync.members().size());
+        boolean needsEveryStandby = sync.promises() == sync.members().size();
+        boolean isExpected = hasFollowedRestart || (isRepeated && needsEveryStandby);
         return sync.members().keySet().stream()
                 .filter(node -> isExpected && !node.equals(winner.node()))
                 .toList();

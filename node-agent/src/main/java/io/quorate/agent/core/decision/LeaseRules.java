@@ -25,9 +25,7 @@ final class LeaseRules {
             new NodeRule(
                     "N11",
                     "this node does not hold the lease, but the guard still has a deadline: clear the guard's deadline",
-                    facts -> !facts.standing().isMine()
-                            && (facts.guard() == Guard.ARMED || facts.guard() == Guard.PAUSED)
-                            && facts.isReadOnly(),
+                    facts -> !facts.standing().isMine() && guardAssumesLease(facts) && facts.isReadOnly(),
                     NodeAction.GUARD_NO_LEASE),
             new NodeRule(
                     "N12",
@@ -46,8 +44,7 @@ final class LeaseRules {
             new NodeRule(
                     "N14",
                     "this node holds the lease but cannot be primary: release the lease",
-                    facts -> (facts.standing().renews()
-                                    || (facts.standing() == Standing.MINE_RESUMING && facts.server() == Server.FOREIGN))
+                    facts -> (facts.standing().renews() || blocksResume(facts))
                             && facts.cannotBePrimary()
                             && !facts.is(Fact.GIVEN_BACK)
                             && facts.isReadOnly(),
@@ -56,7 +53,7 @@ final class LeaseRules {
             new NodeRule(
                     "N15",
                     "PostgreSQL has stopped on the primary and a standby can take over: release the lease, or let it expire",
-                    facts -> (facts.standing() == Standing.MINE_SAFE || facts.standing() == Standing.MINE_PASSED)
+                    facts -> facts.hasLeaseWithDeadline()
                             && facts.server() == Server.DOWN
                             && !facts.isOperating()
                             && facts.is(Fact.PROMOTION_RECORDED)
@@ -72,7 +69,7 @@ final class LeaseRules {
                     facts -> facts.standing().renews()
                             && facts.renewal() == Renewal.DUE
                             && facts.allowsRenewal()
-                            && !(facts.is(Fact.STOPPING) && facts.standing() == Standing.MINE_NEW),
+                            && !declinesNewLease(facts),
                     NodeAction.RENEW),
             new NodeRule(
                     "N60",
@@ -85,4 +82,18 @@ final class LeaseRules {
                     NodeAction.GIVE_BACK));
 
     private LeaseRules() {}
+
+    private static boolean guardAssumesLease(NodeFacts facts) {
+        return facts.guard() == Guard.ARMED || facts.guard() == Guard.PAUSED;
+    }
+
+    /** Returns true if a resume waits for a renewal that this node never sends, because it lacks the cluster's data. */
+    private static boolean blocksResume(NodeFacts facts) {
+        return facts.standing() == Standing.MINE_RESUMING && facts.server() == Server.FOREIGN;
+    }
+
+    /** Returns true if this node is being stopped, and so does not start to use a lease that it was just granted. */
+    private static boolean declinesNewLease(NodeFacts facts) {
+        return facts.is(Fact.STOPPING) && facts.standing() == Standing.MINE_NEW;
+    }
 }

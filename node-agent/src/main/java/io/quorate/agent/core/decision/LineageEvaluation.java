@@ -125,16 +125,14 @@ final class LineageEvaluation {
                 .isPresent();
         boolean isLate = view.memory().notStreaming().compareTo(queryDelay(view)) > 0;
         if (view.state().isFollowing()) {
-            return !isSettled
-                    && (isLate
-                            || reported.map(Verdict.INCOMPLETE_RECORD::equals)
-                                    .orElse(view.server().receiver().isStopped()));
+            boolean needsAnswerToFollow = reported.map(Verdict.INCOMPLETE_RECORD::equals)
+                    .orElse(view.server().receiver().isStopped());
+            return !isSettled && (isLate || needsAnswerToFollow);
         }
+        boolean lacksFinalAnswer = reported.isEmpty() || reported.get() == Verdict.INCOMPLETE_RECORD;
         return !isSettled
                 && switch (recorded.get()) {
-                    case DIVERGED ->
-                        needsUpstreamVerdict(view)
-                                && (isLate || reported.isEmpty() || reported.get() == Verdict.INCOMPLETE_RECORD);
+                    case DIVERGED -> needsUpstreamVerdict(view) && (isLate || lacksFinalAnswer);
                     case IN_LINE -> isLate;
                     case BEFORE_RECORDS -> isLate || reported.isEmpty();
                     case NOT_TOLD -> isLate && isManuallyPromoted(view);

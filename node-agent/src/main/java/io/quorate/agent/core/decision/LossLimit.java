@@ -30,8 +30,8 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
     /** Returns the reason why only an operator may choose this candidate, or empty if an automatic election is safe. */
     Optional<Obstacle> check() {
         ClusterState state = candidacy.state();
-        boolean isAsync = state.activeSettings().isAsync();
-        boolean goesByPosition = isFinal() || (isAsync && !state.isSyncRecordLost());
+        boolean allowsLimitedLoss = state.activeSettings().isAsync() && !state.isSyncRecordLost();
+        boolean goesByPosition = isFinal() || allowsLimitedLoss;
         return (goesByPosition ? tooFarBehind() : tooFewPromises())
                 .or(() -> state.acknowledgedBeyond(candidate.position()).map(this::lacksAcknowledged));
     }

@@ -10,6 +10,7 @@ import io.quorate.consensus.model.AcknowledgedWal;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Incarnation;
+import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.ReasonFields;
 import io.quorate.consensus.model.ReservedTimeline;
@@ -112,8 +113,11 @@ public final class LostWal {
     public static Optional<Promotion> lossyPromotion(NodeView view) {
         return endOfCompleteRecords(view)
                 .flatMap(end -> trustingPromotion(view, end.timeline())
-                        .filter(next -> end.lsn().isAfter(next.forkLsn())
-                                || (isForkUnrecorded(view) && LineageEvaluation.isReportedAsDiverged(view))));
+                        .filter(next -> end.lsn().isAfter(next.forkLsn()) || isBeyondUnrecordedFork(view)));
+    }
+
+    private static boolean isBeyondUnrecordedFork(NodeView view) {
+        return isForkUnrecorded(view) && LineageEvaluation.isReportedAsDiverged(view);
     }
 
     /** Returns true if any complete record of this node beyond the fork would show a {@link #lossyPromotion}. */
@@ -137,8 +141,10 @@ public final class LostWal {
     /** Returns the promotion that left the timeline, if it trusted another node to have all WAL that it wrote there. */
     private static Optional<Promotion> trustingPromotion(NodeView view, Timeline timeline) {
         ClusterState state = view.state();
-        if (state.lastTimeline().map(ReservedTimeline::timeline).equals(Optional.of(timeline))
-                || !view.server().systemIdentifier().equals(state.systemIdentifier())) {
+        boolean isLatestTimeline =
+                state.lastTimeline().map(ReservedTimeline::timeline).equals(Optional.of(timeline));
+        boolean isOtherDatabase = !view.server().systemIdentifier().equals(state.systemIdentifier());
+        if (isLatestTimeline || isOtherDatabase) {
             return Optional.empty();
         }
         WalHistory history = state.walHistory();
@@ -148,9 +154,14 @@ public final class LostWal {
                         .filter(next -> !isForced(next.fields())
                                 && next.epoch().recovery() == writer.epoch().recovery())
                         .filter(next -> !isAsyncSince(state, next.epoch()))
-                        .filter(next -> next.holder().equals(writer.holder())
-                                || next.fields().expectsAllWalOf().contains(view.self())
-                                || next.fields().reliedOn().equals(Optional.of(writer.holder()))));
+                        .filter(next -> hasTrustedWriter(next, writer.holder(), view.self())));
+    }
+
+    private static boolean hasTrustedWriter(Promotion promotion, NodeId writer, NodeId self) {
+        boolean isWriterPromotedAgain = promotion.holder().equals(writer);
+        boolean expectsAllWalOfThisNode = promotion.fields().expectsAllWalOf().contains(self);
+        boolean neededPromiseOfWriter = promotion.fields().reliedOn().equals(Optional.of(writer));
+        return isWriterPromotedAgain || expectsAllWalOfThisNode || neededPromiseOfWriter;
     }
 
     /**

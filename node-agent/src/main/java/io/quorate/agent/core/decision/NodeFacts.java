@@ -71,6 +71,11 @@ public record NodeFacts(
         return standing == Standing.MINE_SAFE || standing == Standing.MINE_PAUSED;
     }
 
+    /** Returns true if this node's lease has been renewed and is not paused, whether or not its deadline has passed. */
+    boolean hasLeaseWithDeadline() {
+        return standing == Standing.MINE_SAFE || standing == Standing.MINE_PASSED;
+    }
+
     /** Returns true if the lease is usable and the guard knows it, so that the server may become writable. */
     boolean mayBecomeWritable() {
         return (standing == Standing.MINE_SAFE && guard == Guard.ARMED)

@@ -151,10 +151,11 @@ public final class NodeFactsReader {
      */
     static boolean isRecoveringFromRewind(NodeView view) {
         ServerObservation seen = view.server();
+        boolean isRecovering = seen.process() == ServerProcess.STARTING || seen.process() == ServerProcess.IN_RECOVERY;
         return view.memory().canResumeRewind()
                 && seen.dataDirectory() == DataDirectory.UNFINISHED
                 && seen.isFenceRaised()
-                && (seen.process() == ServerProcess.STARTING || seen.process() == ServerProcess.IN_RECOVERY);
+                && isRecovering;
     }
 
     private static Server withoutData(DataDirectory directory) {
@@ -220,15 +221,16 @@ public final class NodeFactsReader {
         // count as synchronous.
         Optional<NodeId> current = view.server().receiver().upstream();
         Optional<NodeId> holder = primary.map(Promotion::holder);
-        boolean followsEpoch = current.isPresent()
-                && (current.equals(holder)
-                        || current.equals(
-                                view.state().layout().placementOf(view.self()).upstream()))
-                && primary.map(Promotion::epoch)
-                        .equals(Optional.of(view.server().epoch()));
-        if (!followsEpoch) {
+        boolean isPermittedUpstream = current.equals(holder) || current.equals(configuredUpstream(view));
+        boolean isCurrentEpoch =
+                primary.map(Promotion::epoch).equals(Optional.of(view.server().epoch()));
+        if (current.isEmpty() || !isPermittedUpstream || !isCurrentEpoch) {
             return Receiver.ELSEWHERE;
         }
         return current.equals(Cascade.receiverTarget(view).or(() -> holder)) ? Receiver.AT_PRIMARY : Receiver.MUST_MOVE;
+    }
+
+    private static Optional<NodeId> configuredUpstream(NodeView view) {
+        return view.state().layout().placementOf(view.self()).upstream();
     }
 }

@@ -23,8 +23,7 @@ final class StandbyRules {
             new NodeRule(
                     "N62",
                     "the cluster's data was replaced after this node's copy was made, and a primary is up: make a new clone",
-                    facts ->
-                            facts.identity() == Identity.FORMER && facts.is(Fact.PRIMARY_UP) && !facts.is(Fact.COUNTED),
+                    facts -> facts.identity() == Identity.FORMER && mayReplaceData(facts),
                     NodeAction.CLONE),
             new NodeRule(
                     "N63",
@@ -37,16 +36,12 @@ final class StandbyRules {
                     facts -> facts.is(Fact.REWIND_RESUMABLE)
                             && facts.identity() == Identity.SAME
                             && facts.request() != ServerRequest.REINIT
-                            && facts.is(Fact.PRIMARY_UP)
-                            && !facts.is(Fact.COUNTED),
+                            && mayReplaceData(facts),
                     NodeAction.REWIND),
             new NodeRule(
                     "N41",
                     "this node has no usable data and a primary is up: make a new clone",
-                    facts -> facts.hasNoUsableData()
-                            && facts.identity() == Identity.SAME
-                            && facts.is(Fact.PRIMARY_UP)
-                            && !facts.is(Fact.COUNTED),
+                    facts -> facts.hasNoUsableData() && facts.identity() == Identity.SAME && mayReplaceData(facts),
                     NodeAction.CLONE),
             new NodeRule(
                     "N42",
@@ -61,22 +56,19 @@ final class StandbyRules {
             new NodeRule(
                     "N55",
                     "an operator requested a new clone, and no election needs this node: rebuild the standby",
-                    facts -> facts.request() == ServerRequest.REINIT
-                            && facts.is(Fact.PRIMARY_UP)
-                            && !facts.is(Fact.COUNTED),
+                    facts -> facts.request() == ServerRequest.REINIT && mayReplaceData(facts),
                     NodeAction.CLONE),
             new NodeRule(
                     "N56",
                     "PostgreSQL repeatedly exited at startup because of its data, a primary is up, and no election needs this node: make a new clone",
                     facts -> facts.is(Fact.DATA_UNUSABLE)
                             && facts.lineage() != Lineage.LOST_BY_PRIMARY
-                            && facts.is(Fact.PRIMARY_UP)
-                            && !facts.is(Fact.COUNTED),
+                            && mayReplaceData(facts),
                     NodeAction.CLONE),
             new NodeRule(
                     "N77",
                     "this node has lost flushed WAL, so a rewind could not repair its data, and no election needs this node: make a new clone",
-                    facts -> facts.lineage() == Lineage.DAMAGED && facts.is(Fact.PRIMARY_UP) && !facts.is(Fact.COUNTED),
+                    facts -> facts.lineage() == Lineage.DAMAGED && mayReplaceData(facts),
                     NodeAction.CLONE),
             new NodeRule(
                     "N76",
@@ -91,8 +83,7 @@ final class StandbyRules {
             new NodeRule(
                     "N53",
                     "the fence is missing from this standby's data directory: restore the fence",
-                    facts -> (facts.server() == Server.STANDBY || facts.server() == Server.REFUSING)
-                            && !facts.is(Fact.FENCE_STANDS),
+                    facts -> isInRecovery(facts) && !facts.is(Fact.FENCE_STANDS),
                     NodeAction.RESTORE_FENCE),
             new NodeRule(
                     "N59",
@@ -163,8 +154,7 @@ final class StandbyRules {
             new NodeRule(
                     "N50",
                     "a primary is recorded, and this node's WAL is part of its timeline history: follow the primary",
-                    facts -> facts.lineage() == Lineage.IN_LINE
-                            && (facts.receiver() == Receiver.CUT || !facts.is(Fact.ADMITS_CLIENTS)),
+                    facts -> facts.lineage() == Lineage.IN_LINE && !isSetUpAsStandby(facts),
                     NodeAction.FOLLOW),
             new NodeRule(
                     "N84",
@@ -185,4 +175,18 @@ final class StandbyRules {
                     NodeAction.ENSURE_GUARD));
 
     private StandbyRules() {}
+
+    /** Returns true if there is a primary to copy from, and no election would need the promise of the present data. */
+    private static boolean mayReplaceData(NodeFacts facts) {
+        return facts.is(Fact.PRIMARY_UP) && !facts.is(Fact.COUNTED);
+    }
+
+    private static boolean isInRecovery(NodeFacts facts) {
+        return facts.server() == Server.STANDBY || facts.server() == Server.REFUSING;
+    }
+
+    /** Returns true if the server has an upstream and accepts clients, which are the two effects of following a primary. */
+    private static boolean isSetUpAsStandby(NodeFacts facts) {
+        return facts.receiver() != Receiver.CUT && facts.is(Fact.ADMITS_CLIENTS);
+    }
 }

@@ -17,6 +17,7 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.Source;
 import io.quorate.consensus.model.SourceServer;
 import io.quorate.consensus.model.StandbyCluster;
@@ -182,12 +183,16 @@ public record PromotionCheck(
                         .sourceServer()
                         .filter(source -> !isOwn(source.position().timeline()))
                         .filter(source -> view().state().history().stream()
-                                .anyMatch(own -> own.timeline()
-                                                .isAfter(source.position().timeline())
-                                        && !own.timeline().isAfter(end(node).timeline())
-                                        && (source.isPrimary()
-                                                || source.position().lsn().isAfter(own.forkLsn()))))
+                                .anyMatch(own -> isGivenUpFor(source, own)
+                                        && !own.timeline().isAfter(end(node).timeline())))
                         .isPresent();
+    }
+
+    /** Returns true if the source continues a timeline that is older than this cluster's own promotion. */
+    private static boolean isGivenUpFor(SourceServer source, Promotion own) {
+        boolean isOnOlderTimeline = own.timeline().isAfter(source.position().timeline());
+        boolean writesBeyondFork = source.isPrimary() || source.position().lsn().isAfter(own.forkLsn());
+        return isOnOlderTimeline && writesBeyondFork;
     }
 
     /** Returns false if the node's timeline is not part of the source's history, although its number suggests so. */
@@ -225,7 +230,7 @@ public record PromotionCheck(
             }
         }
         Optional<NodeId> formerHost = stoppedInPlace();
-        if (formerHost.isPresent() && wanted.isEmpty() && (checkpoint.isEmpty() || missingBytes() > 0)) {
+        if (formerHost.isPresent() && wanted.isEmpty() && mayLackWal()) {
             return Optional.of("the stopped source server on " + formerHost.get() + " may have WAL that " + self
                     + " lacks: create standby.signal in its data directory, so that its agent adopts it, or add --to "
                     + self + " to give up that WAL");
@@ -245,6 +250,10 @@ public record PromotionCheck(
                 .findFirst()
                 .map(status -> status.node() + " is starting and may have more WAL; add --to " + self
                         + " to continue without it");
+    }
+
+    private boolean mayLackWal() {
+        return checkpoint.isEmpty() || missingBytes() > 0;
     }
 
     /** Returns a member that has the data of a stopped source host. Its agent adopts only a standby before the promotion. */
@@ -280,13 +289,16 @@ public record PromotionCheck(
     private boolean isSourceDemoted() {
         boolean isSourcesCheckpoint =
                 checkpoint.filter(this::isAfterOwnPromotions).isPresent();
+        if (!isSourcesCheckpoint) {
+            return false;
+        }
         Stream<Known> followers =
                 survey.known().filter(host -> host.follows().stream().anyMatch(this::isStandby));
-        return isSourcesCheckpoint
-                && (survey.known().anyMatch(Known::isManaged)
-                        ? followers.anyMatch(host -> host.demotedAt().equals(checkpoint))
-                        : haveAllAnswered()
-                                && followers.count() == survey.hosts().size());
+        boolean isQuorateCluster = survey.known().anyMatch(Known::isManaged);
+        if (isQuorateCluster) {
+            return followers.anyMatch(host -> host.demotedAt().equals(checkpoint));
+        }
+        return haveAllAnswered() && followers.count() == survey.hosts().size();
     }
 
     private boolean haveAllAnswered() {

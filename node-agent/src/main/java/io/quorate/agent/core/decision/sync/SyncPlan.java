@@ -154,9 +154,12 @@ public final class SyncPlan {
      * as many acknowledgements as the record relies on.
      */
     private static boolean isWithin(SyncSet set, SyncReplication record) {
-        return record.isAlone()
-                || set.equals(SyncSet.BLOCKED)
-                || (record.members().keySet().containsAll(set.standbys()) && set.acknowledgements() >= record.copies());
+        if (record.isAlone() || set.equals(SyncSet.BLOCKED)) {
+            return true;
+        }
+        boolean hasOnlyMembers = record.members().keySet().containsAll(set.standbys());
+        boolean requiresEnoughCopies = set.acknowledgements() >= record.copies();
+        return hasOnlyMembers && requiresEnoughCopies;
     }
 
     private static SyncStep widened(SyncReplication record, Map<NodeId, Incarnation> added, int acknowledgements) {
