@@ -17,9 +17,34 @@ import java.util.Optional;
 
 /** Draws simulated clusters with sites, cascading standbys and read replicas. */
 final class SiteProfile {
-    /** Each letter is the site of one node. A capital is a read replica, w is the witness, and a dot has no site. */
-    private static final List<String> LAYOUTS =
-            List.of("aabbw", "aabbw", "abc", "abw", "aab", "aabbc", "aaabb", "abBc", "...", ".....");
+    // A layout has one character for each node, starting with n1. A letter is the site of the node, and a capital
+    // letter
+    // is a read replica in that site. "w" is the witness, which has a site of its own, and a node with a dot has no
+    // site.
+    static final String TWO_PAIRS_AND_WITNESS = "aabbw";
+    static final String TWO_PAIRS_AND_THIRD_SITE = "aabbc";
+    static final String THREE_SITES = "abc";
+    static final String TWO_SITES_AND_WITNESS = "abw";
+    static final String LOCAL_PAIR_AND_REMOTE_NODE = "aab";
+    static final String PRIMARY_AND_REMOTE_PAIR = "abb";
+    static final String REMOTE_PAIR_AMONG_THREE_SITES_AND_WITNESS = "abbcw";
+    private static final String LOCAL_MAJORITY_AND_REMOTE_PAIR = "aaabb";
+    private static final String THREE_SITES_AND_READ_REPLICA = "abBc";
+    private static final String THREE_NODES_WITHOUT_SITES = "...";
+    private static final String FIVE_NODES_WITHOUT_SITES = ".....";
+
+    /** The layouts to draw from. The first one is listed twice, so that it is drawn twice as often. */
+    private static final List<String> LAYOUTS = List.of(
+            TWO_PAIRS_AND_WITNESS,
+            TWO_PAIRS_AND_WITNESS,
+            THREE_SITES,
+            TWO_SITES_AND_WITNESS,
+            LOCAL_PAIR_AND_REMOTE_NODE,
+            TWO_PAIRS_AND_THIRD_SITE,
+            LOCAL_MAJORITY_AND_REMOTE_PAIR,
+            THREE_SITES_AND_READ_REPLICA,
+            THREE_NODES_WITHOUT_SITES,
+            FIVE_NODES_WITHOUT_SITES);
 
     private SiteProfile() {}
 
@@ -47,10 +72,19 @@ final class SiteProfile {
         priorities.set(dice.between(0, layout.length() - 1), dice.oneOf(List.of(0, 20, 50, 80, 80)));
         boolean cascades = dice.happens(0.4);
         ClusterProfile profile =
-                new ClusterProfile(layout.length(), layout.endsWith("w"), priorities, settings, machines);
+                new ClusterProfile(layout.length(), hasWitness(layout), priorities, settings, machines);
         World world = new World(seed, profile, parts, member -> place(member, layout, cascades));
         world.network().setRoundTripBetweenSites(world.layout(), dice.oneOf(List.of(0, 40, 100)));
         return world;
+    }
+
+    /** Returns {@link #THREE_SITES} with read replicas in the second site. */
+    static String threeSitesWithReadReplicas(int replicas) {
+        return THREE_SITES + "B".repeat(replicas);
+    }
+
+    static boolean hasWitness(String layout) {
+        return layout.endsWith("w");
     }
 
     /** Gives the member its site. If it cascades, its upstream is the previous node of that site. */

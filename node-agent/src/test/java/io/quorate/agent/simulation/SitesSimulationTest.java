@@ -1,5 +1,11 @@
 package io.quorate.agent.simulation;
 
+import static io.quorate.agent.simulation.SiteProfile.LOCAL_PAIR_AND_REMOTE_NODE;
+import static io.quorate.agent.simulation.SiteProfile.PRIMARY_AND_REMOTE_PAIR;
+import static io.quorate.agent.simulation.SiteProfile.REMOTE_PAIR_AMONG_THREE_SITES_AND_WITNESS;
+import static io.quorate.agent.simulation.SiteProfile.TWO_PAIRS_AND_THIRD_SITE;
+import static io.quorate.agent.simulation.SiteProfile.TWO_PAIRS_AND_WITNESS;
+import static io.quorate.agent.simulation.SiteProfile.TWO_SITES_AND_WITNESS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.config.PolicyAssignments;
@@ -37,6 +43,9 @@ class SitesSimulationTest {
     private static final long SECOND = 1000 * Dice.MS;
     private static final int RUNS = Integer.getInteger("sites.runs", 20);
 
+    /** A lease of the default duration, 6 s, has expired after this long without a renewal. */
+    private static final int LEASE_EXPIRY_SECONDS = 7;
+
     @Test
     void what_the_status_predicts_is_what_happens() {
         Map<String, Integer> counts = new TreeMap<>();
@@ -73,7 +82,7 @@ class SitesSimulationTest {
                 .anyMatch(host -> !host.isOff()
                         && !host.isWitness()
                         && run.acknowledged.orElseThrow().isPrefixOf(host.postgres().disk.wal));
-        run.until(7, () -> false);
+        run.passSeconds(LEASE_EXPIRY_SECONDS);
         boolean hasResumed = run.acknowledgesWithin(15);
 
         Outcome actual;
@@ -122,7 +131,7 @@ class SitesSimulationTest {
     void a_cascaded_standby_takes_the_place_of_its_lost_upstream_and_returns_to_it() {
         NodeId upstream = new NodeId("n3");
         NodeId cascaded = new NodeId("n4");
-        try (Run run = Run.of(1, "aabbw", true)) {
+        try (Run run = Run.cascading(1, TWO_PAIRS_AND_WITNESS)) {
             run.settle();
             SimPostgres server = run.world.host(cascaded).postgres();
             assertThat(server.upstream()).contains(upstream);
@@ -147,7 +156,7 @@ class SitesSimulationTest {
     @ParameterizedTest
     @ValueSource(strings = {"power", "link", "receiver", "server"})
     void a_cascaded_standby_replaces_a_lost_standby_for_which_strict_commits_wait(String fault) {
-        try (Run run = Run.of(1, "abbcw", true)) {
+        try (Run run = Run.cascading(1, REMOTE_PAIR_AMONG_THREE_SITES_AND_WITNESS)) {
             run.settle();
             run.setPolicy(Map.of("durability", "strict", "acknowledgements", "2"));
             NodeId lost = new NodeId("n4");
@@ -161,7 +170,7 @@ class SitesSimulationTest {
                 case "receiver" -> host.postgres().freezeReceiver();
                 default -> host.postgres().hang();
             }
-            run.until(2, () -> false);
+            run.passSeconds(2);
 
             assertThat(run.acknowledgesWithin(15)).as(run.world::toString).isTrue();
 
@@ -177,12 +186,12 @@ class SitesSimulationTest {
 
     @Test
     void an_upstream_that_stalls_without_noticing_does_not_block_commits() {
-        try (Run run = Run.of(1, "abb", true)) {
+        try (Run run = Run.cascading(1, PRIMARY_AND_REMOTE_PAIR)) {
             run.settle();
             run.setPolicy("durability", "strict");
 
             run.world.host(new NodeId("n2")).postgres().freezeReceiver();
-            run.until(2, () -> false);
+            run.passSeconds(2);
 
             assertThat(run.acknowledgesWithin(10)).isTrue();
         }
@@ -190,11 +199,11 @@ class SitesSimulationTest {
 
     /** The primary's site cannot renew the lease or learn of the new primary, but its agents still report to that primary. */
     @ParameterizedTest
-    @CsvSource({"aabbw, 1", "aabbw, 2", "aabbc, 2"})
+    @CsvSource({TWO_PAIRS_AND_WITNESS + ", 1", TWO_PAIRS_AND_WITNESS + ", 2", TWO_PAIRS_AND_THIRD_SITE + ", 2"})
     void writes_resume_without_the_link_between_the_sites_of_the_primary_and_the_coordinator(
             String layout, String copies) {
         for (int seed = 0; seed < Math.max(1, RUNS / 100); seed++) {
-            try (Run run = Run.of(seed, layout, false)) {
+            try (Run run = Run.of(seed, layout)) {
                 World world = run.world;
                 run.settle();
                 run.setPolicy("acknowledgements", copies);
@@ -202,7 +211,7 @@ class SitesSimulationTest {
                 for (NodeId one : run.siteOf(run.primary())) {
                     run.siteOf(world.raft().leader().orElseThrow()).forEach(other -> run.cut(one, other));
                 }
-                run.until(7, () -> false);
+                run.passSeconds(LEASE_EXPIRY_SECONDS);
 
                 assertThat(run.acknowledgesWithin(15))
                         .as("seed %d: %s", seed, world)
@@ -214,10 +223,10 @@ class SitesSimulationTest {
     @ParameterizedTest
     @ValueSource(strings = {"n3", "n4"})
     void an_election_gets_the_promise_of_a_standby_that_cannot_reach_the_coordinator(String standby) {
-        try (Run run = Run.of(1, "aabbw", false)) {
+        try (Run run = Run.of(1, TWO_PAIRS_AND_WITNESS)) {
             run.settle();
             run.cutFromCoordinator(new NodeId(standby));
-            run.until(3, () -> false);
+            run.passSeconds(3);
 
             run.world.host(run.primary()).powerOff();
 
@@ -227,7 +236,7 @@ class SitesSimulationTest {
 
     @Test
     void a_strict_cluster_accepts_writes_without_the_link_between_its_primary_and_its_witness() {
-        try (Run run = Run.of(1, "abw", false)) {
+        try (Run run = Run.of(1, TWO_SITES_AND_WITNESS)) {
             run.settle();
             run.setPolicy("durability", "strict");
 
@@ -239,7 +248,7 @@ class SitesSimulationTest {
 
     @Test
     void the_only_remote_standby_is_replaced_before_it_restarts() {
-        try (Run run = Run.of(1, "aab", false)) {
+        try (Run run = Run.of(1, LOCAL_PAIR_AND_REMOTE_NODE)) {
             run.settle();
             Host remote = run.world.host(new NodeId("n3"));
             assertThat(run.synchronous()).containsExactly(remote.id());
@@ -273,11 +282,11 @@ class SitesSimulationTest {
         double nanos = 0;
         double messages = 0;
         for (int seed = 0; seed < runs; seed++) {
-            try (Run run = Run.of(seed, "abc" + "B".repeat(replicas), false)) {
+            try (Run run = Run.of(seed, SiteProfile.threeSitesWithReadReplicas(replicas))) {
                 World world = run.world;
                 run.settle();
                 messages -= world.network().messages();
-                run.until(2, () -> false);
+                run.passSeconds(2);
                 messages += world.network().messages();
                 NodeId primary = run.primary();
                 world.host(primary).powerOff();
@@ -308,10 +317,20 @@ class SitesSimulationTest {
             this.clients = new Clients(world, world.dice().split());
         }
 
-        static Run of(long seed, String layout, boolean cascades) {
+        /** Creates a cluster with one of the layouts of {@link SiteProfile}, in which all standbys stream from the primary. */
+        static Run of(long seed, String layout) {
+            return create(seed, layout, false);
+        }
+
+        /** Creates a cluster in which the upstream of each node is the previous node of its site. */
+        static Run cascading(long seed, String layout) {
+            return create(seed, layout, true);
+        }
+
+        private static Run create(long seed, String layout, boolean cascades) {
             ClusterProfile profile = new ClusterProfile(
                     layout.length(),
-                    layout.endsWith("w"),
+                    SiteProfile.hasWitness(layout),
                     Collections.nCopies(layout.length(), Member.DEFAULT_PRIORITY),
                     ClusterSettings.DEFAULT,
                     ClusterProfile.Machines.GOOD);
@@ -326,7 +345,7 @@ class SitesSimulationTest {
                     .as(world::toString)
                     .isTrue();
             clients.begin(3);
-            until(8, () -> false);
+            passSeconds(8);
         }
 
         @Override
@@ -360,18 +379,18 @@ class SitesSimulationTest {
             world.hosts().forEach(host -> world.raft().member(host.id()).slowDownDisk(1));
             NodeId witness = world.hosts().get(world.hosts().size() - 1).id();
             world.raft().transfer(world.raft().leader().orElseThrow(), witness);
-            until(2, () -> false);
+            passSeconds(2);
             assertThat(world.raft().leader()).contains(witness);
             cut(node, witness);
         }
 
         void requireOneFailover() {
             NodeId former = primary();
-            until(7, () -> false);
+            passSeconds(LEASE_EXPIRY_SECONDS);
             assertThat(acknowledgesWithin(20)).as(world::toString).isTrue();
             assertThat(primary()).isNotEqualTo(former);
             Epoch epoch = world.newest().lastEpoch();
-            until(25, () -> false);
+            passSeconds(25);
             assertThat(acknowledgesWithin(2)).as(world::toString).isTrue();
             assertThat(world.newest().lastEpoch()).isEqualTo(epoch);
         }
@@ -387,6 +406,11 @@ class SitesSimulationTest {
         boolean acknowledgesWithin(int seconds) {
             long before = clients.acknowledged();
             return until(seconds, () -> clients.acknowledged() > before);
+        }
+
+        /** Lets the cluster run for this much simulated time. */
+        void passSeconds(int seconds) {
+            until(seconds, () -> false);
         }
 
         boolean until(int seconds, BooleanSupplier condition) {
