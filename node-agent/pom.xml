@@ -244,6 +244,24 @@
                 <param>io.quorate.agent.core.decision.*Test</param>
                 <param>io.quorate.agent.core.fencing.LeaseClockTest</param>
               </targetTests>
+              <!-- These tests are too slow to repeat for every mutant. NodeRulesSampleTest replaces the first one. -->
+              <excludedTestClasses>
+                <param>io.quorate.agent.core.decision.NodeRulesExhaustiveTest</param>
+                <param>io.quorate.agent.core.decision.operator.CandidacyAgreementTest</param>
+                <param>io.quorate.agent.core.decision.operator.SwitchoverUnderLoadTest</param>
+                <param>io.quorate.agent.core.decision.sync.*</param>
+              </excludedTestClasses>
+              <!-- By default, PIT skips the lambdas that a static initializer creates, which are the conditions of the rules. -->
+              <features>
+                <feature>-FSTATI</feature>
+              </features>
+              <!-- Drawing the sample takes a few seconds in each new JVM, which must not count as an endless loop. -->
+              <timeoutConstant>20000</timeoutConstant>
+              <!-- Each mutant discards the compiled code, so the optimizing compiler costs more than it saves. -->
+              <jvmArgs>
+                <jvmArg>-XX:TieredStopAtLevel=1</jvmArg>
+                <jvmArg>-XX:+UseSerialGC</jvmArg>
+              </jvmArgs>
             </configuration>
           </plugin>
         </plugins>

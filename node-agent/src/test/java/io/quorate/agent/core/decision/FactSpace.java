@@ -16,7 +16,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * Enumerates every combination of facts that can affect a decision together, about two million in total. Irrelevant
+ * Enumerates every combination of facts that can affect a decision together, about twelve million in total. Irrelevant
  * inputs are held constant: the renewal state when another node holds the lease, the WAL receiver of a server that is
  * not a standby, the lineage when no other primary is recorded, and each {@link Fact} outside its scope.
  */

@@ -13,12 +13,13 @@ import io.quorate.agent.core.decision.NodeFacts.Work;
 import io.quorate.agent.core.observation.ServerRequest;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -31,8 +32,8 @@ import org.junit.jupiter.api.TestInstance.Lifecycle;
 @TestInstance(Lifecycle.PER_CLASS)
 @Tag("lengthy")
 class NodeRulesExhaustiveTest {
-    /** The decisions, in the order in which {@link FactSpace} visits the facts. */
-    private final List<NodeDecision> decisions = decideEverywhere();
+    /** The decisions, in the order in which {@link FactSpace} visits the facts; empty until the first test needs them. */
+    private final List<NodeDecision> decisions = new ArrayList<>();
 
     @Test
     void without_a_valid_lease_a_node_never_promotes_and_always_kills_a_primary() {
@@ -462,7 +463,8 @@ class NodeRulesExhaustiveTest {
 
     @Test
     void no_rule_is_shadowed_by_the_rules_before_it() {
-        Set<String> used = decisions.stream().map(NodeDecision::ruleId).collect(Collectors.toSet());
+        Set<String> used = new HashSet<>();
+        forEachDecision((facts, decision) -> used.add(decision.ruleId()));
         assertThat(NodeRules.rules())
                 .extracting(NodeRule::id)
                 .doesNotHaveDuplicates()
@@ -470,13 +472,19 @@ class NodeRulesExhaustiveTest {
     }
 
     private void everywhere(BiPredicate<NodeFacts, NodeAction> holds) {
-        Iterator<NodeDecision> next = decisions.iterator();
-        FactSpace.forEach(facts -> {
-            NodeDecision decision = next.next();
+        forEachDecision((facts, decision) -> {
             if (!holds.test(facts, decision.action())) {
                 throw new AssertionError(decision + " for " + facts);
             }
         });
+    }
+
+    void forEachDecision(BiConsumer<NodeFacts, NodeDecision> visitor) {
+        if (decisions.isEmpty()) {
+            decisions.addAll(decideEverywhere());
+        }
+        Iterator<NodeDecision> next = decisions.iterator();
+        FactSpace.forEach(facts -> visitor.accept(facts, next.next()));
         assertThat(next).isExhausted();
     }
 
