@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.quorate.agent.os.FakeBootClock;
 import io.quorate.consensus.model.Epoch;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class LeaseClockTest {
@@ -188,6 +191,107 @@ class LeaseClockTest {
 
         assertUnsafe();
         assertThat(lease.deadline()).isPresent();
+    }
+
+    @Test
+    void a_lease_is_safe_only_in_its_own_epoch_and_before_its_deadline() {
+        renew();
+
+        assertThat(lease.isSafeIn(EPOCH)).isTrue();
+        assertThat(lease.isSafeIn(EPOCH.next())).isFalse();
+        clock.advance(USABLE);
+        assertThat(lease.isSafeIn(EPOCH)).isFalse();
+    }
+
+    @Test
+    void the_late_end_of_an_older_epoch_leaves_the_current_lease() {
+        renew();
+
+        lease.end(new Epoch(6));
+        assertThat(lease.isSafeIn(EPOCH)).isTrue();
+
+        lease.end(EPOCH);
+        assertUnsafe();
+        assertThat(lease.epoch()).isEmpty();
+    }
+
+    @Test
+    void a_bound_renewal_shortens_the_deadline_before_it_is_sent() {
+        renew();
+        SentAt earlier = lease.beginRenewal();
+        Duration shorter = Duration.ofSeconds(4);
+        Duration capped = clock.now().plus(shorter).minus(MARGIN);
+
+        SentAt bound = lease.beginBoundRenewal(shorter, MARGIN);
+
+        assertThat(lease.deadline()).contains(capped);
+        assertThat(lease.applied(earlier, DURATION, MARGIN)).isEmpty();
+        assertThat(lease.applied(bound, shorter, MARGIN)).contains(capped);
+    }
+
+    @Test
+    void a_bound_renewal_extends_nothing_until_it_is_applied() {
+        lease.beginBoundRenewal(DURATION, MARGIN);
+        assertThat(lease.epoch()).isEmpty();
+
+        lease.startEpoch(EPOCH);
+        lease.beginBoundRenewal(DURATION, MARGIN);
+        assertUnsafe();
+
+        renew();
+        clock.advance(Duration.ofSeconds(2));
+        SentAt bound = lease.beginBoundRenewal(DURATION, MARGIN);
+        assertThat(lease.remaining()).contains(USABLE.minusSeconds(2));
+
+        lease.applied(bound, DURATION, MARGIN);
+        assertThat(lease.remaining()).contains(USABLE);
+    }
+
+    @Test
+    void the_renewal_that_ends_a_pause_sets_a_deadline_without_a_response() {
+        lease.startEpoch(EPOCH);
+
+        lease.bound(lease.beginRenewal(), DURATION, MARGIN);
+
+        assertThat(lease.remaining()).contains(USABLE);
+    }
+
+    @Test
+    void a_renewal_belongs_only_to_the_tenure_in_which_it_was_sent() {
+        lease.startEpoch(EPOCH);
+        SentAt sentAt = lease.beginRenewal();
+        assertThat(lease.belongsToCurrentLease(sentAt)).isTrue();
+
+        lease.end();
+        assertThat(lease.belongsToCurrentLease(sentAt)).isFalse();
+        lease.startEpoch(EPOCH);
+        assertThat(lease.belongsToCurrentLease(sentAt)).isFalse();
+    }
+
+    @Test
+    void an_adopted_deadline_carries_over_to_the_first_epoch_only() {
+        lease.adopt(clock.now().plus(USABLE));
+        assertThat(lease.remaining()).contains(USABLE);
+        assertThat(lease.isSafeIn(EPOCH)).isFalse();
+
+        lease.startEpoch(EPOCH);
+        assertThat(lease.remaining()).contains(USABLE);
+        assertThat(lease.isSafeIn(EPOCH)).isTrue();
+
+        lease.startEpoch(EPOCH.next());
+        assertUnsafe();
+    }
+
+    /** The thread that kills PostgreSQL at the deadline sleeps while there is no lease. */
+    @Test
+    void listeners_are_called_once_an_adopted_or_granted_lease_is_visible() {
+        List<Optional<Epoch>> seen = new ArrayList<>();
+        lease.onLeaseStart(() -> seen.add(lease.epoch()));
+
+        lease.adopt(clock.now().plus(USABLE));
+        lease.startEpoch(EPOCH);
+
+        assertThat(seen).containsExactly(Optional.of(Epoch.NONE), Optional.of(EPOCH));
     }
 
     private void renew() {
