@@ -26,6 +26,7 @@ import io.quorate.agent.core.observation.UpstreamAnswer;
 import io.quorate.agent.network.peer.StatusBuilder;
 import io.quorate.common.LegacyText;
 import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.model.AcknowledgedWal;
@@ -349,6 +350,182 @@ class LostWalTest {
         assertThat(LostWal.obstacle(
                         view(NODE_A, state, server(NODE_A).position(RENEWED).replayed(RENEWED.lsn()))))
                 .isEmpty();
+    }
+
+    @Test
+    void a_damaged_node_reports_an_obstacle_to_its_election() {
+        assertThat(LostWal.obstacle(view(NODE_B, HEALTHY, server(NODE_B)))).isEmpty();
+
+        memory.withWal(Optional.empty(), Optional.of(incarnation(NODE_B)));
+        assertThat(LostWal.obstacle(view(NODE_B, HEALTHY, server(NODE_B))).map(Remark::code))
+                .contains(ProblemCode.WAL_LOST);
+    }
+
+    @Test
+    void a_node_with_wal_that_the_primary_lost_reports_an_obstacle_to_its_election() {
+        ClusterState lossy = forkedAtRenewal(NODE_A, LegacyText.RESTART_REASON);
+        assertThat(LostWal.obstacle(view(NODE_B, lossy, server(NODE_B))).map(Remark::code))
+                .contains(ProblemCode.REWIND_REFUSED);
+    }
+
+    /** An election need not have the WAL of a node with such an obstacle, so no other obstacle may count as one. */
+    @Test
+    void only_lost_wal_and_a_refused_rewind_are_obstacles_of_this_kind() {
+        assertThat(ProblemCode.values())
+                .filteredOn(code -> LostWal.isObstacle(code.remark("a test")))
+                .containsExactlyInAnyOrder(ProblemCode.WAL_LOST, ProblemCode.REWIND_REFUSED);
+    }
+
+    @Test
+    void a_loss_is_accepted_only_by_a_forced_failover_to_this_incarnation() {
+        ClusterState forced = grantedToB("failover to node-b by root");
+        ServerBuilder replaced = server(NODE_B).incarnation(Optional.of(incarnation(NODE_B, 7)));
+
+        assertThat(LostWal.isAccepted(view(NODE_B, forced, server(NODE_B)))).isTrue();
+        assertThat(LostWal.isAccepted(view(NODE_B, forced, replaced))).isFalse();
+        assertThat(LostWal.isAccepted(view(NODE_B, grantedToB("the lease of node-a expired"), server(NODE_B))))
+                .isFalse();
+    }
+
+    private static ClusterState grantedToB(String reason) {
+        Lease lease = new Lease(
+                NODE_B,
+                EPOCH.next(),
+                Duration.ofSeconds(6),
+                1,
+                reason,
+                Optional.empty(),
+                0,
+                Optional.empty(),
+                Optional.of(incarnation(NODE_B)),
+                Optional.empty(),
+                false);
+        return HEALTHY.change()
+                .lease(Optional.of(lease))
+                .lastEpoch(EPOCH.next())
+                .build();
+    }
+
+    @Test
+    void a_former_primary_on_an_unreported_timeline_has_lost_wal_if_it_ends_before_the_next_fork() {
+        Promotion elected = new Promotion(EPOCH.next(), 1, NODE_B, new Timeline(4), TIMELINE, LATER.lsn(), "a test", 0);
+        ClusterState state = HEALTHY.change()
+                .history(List.of(HEALTHY.history().get(0), elected))
+                .build();
+
+        assertThat(wasPromotedAfterLoss(NODE_A, state, position(3, "0/3000100")))
+                .isTrue();
+        assertThat(wasPromotedAfterLoss(NODE_A, state, position(3, "0/3000200")))
+                .isFalse();
+        assertThat(wasPromotedAfterLoss(NODE_A, state, RENEWED))
+                .as("on its recorded timeline")
+                .isFalse();
+        assertThat(wasPromotedAfterLoss(NODE_C, state, position(3, "0/3000100")))
+                .as("a standby")
+                .isFalse();
+    }
+
+    /** A clone would discard WAL that may be the last copy, so the fork must be certain. */
+    @Test
+    void a_fork_from_an_unreported_timeline_shows_no_loss() {
+        Promotion afterGap = new Promotion(
+                EPOCH.next(), 1, NODE_B, new Timeline(5), new Timeline(4), Lsn.parse("0/4000000"), "a test", 0);
+        ClusterState state = HEALTHY.change()
+                .history(List.of(HEALTHY.history().get(0), afterGap))
+                .build();
+
+        assertThat(wasPromotedAfterLoss(NODE_A, state, position(3, "0/3000100")))
+                .isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"node-a, 1, true", "node-a, 7, false", "node-c, 1, false"})
+    void a_bypassed_promotion_shows_a_loss_only_on_the_data_that_wrote_the_parent_timeline(
+            String promoted, int recordedIncarnation, boolean isLoss) {
+        NodeId node = new NodeId(promoted);
+        WalPosition own = position(3, "0/3000200");
+        memory.withWal(
+                Optional.of(new FlushedWal(
+                        incarnation(node, recordedIncarnation), ClusterStates.SYSTEM_IDENTIFIER, own, true)),
+                Optional.empty());
+        ClusterState forked = forkedAtRenewal(node, "a test");
+        List<Promotion> history = new ArrayList<>(forked.history());
+        history.add(new Promotion(new Epoch(3), 1, NODE_B, new Timeline(4), TIMELINE, LATER.lsn(), "a test", 0));
+
+        assertThat(wasPromotedAfterLoss(node, forked.change().history(history).build(), own))
+                .isEqualTo(isLoss);
+    }
+
+    @Test
+    void a_grant_relies_on_the_former_primary_only_if_another_node_wins_on_the_same_timeline() {
+        NodeStatus former = Observations.promised(NODE_A, EPOCH, RENEWED);
+        assertThat(grantReason(VACANT, former)).doesNotContain("relied on");
+
+        ReservedTimeline restart = new ReservedTimeline(EPOCH, new Timeline(3));
+        ClusterState restarted = VACANT.change()
+                .lastTimeline(Optional.of(restart))
+                .unreported(List.of(restart))
+                .build();
+        assertThat(grantReason(restarted, former, Observations.promised(NODE_B, EPOCH, position(3, "0/3000200"))))
+                .doesNotContain("relied on");
+    }
+
+    private boolean wasPromotedAfterLoss(NodeId node, ClusterState state, WalPosition end) {
+        return LostWal.wasPromotedAfterLoss(view(node, state, server(node).position(end)));
+    }
+
+    @Test
+    void the_flush_record_protects_the_wal_of_a_node_whose_own_promotion_was_interrupted() {
+        Promotion restart = new Promotion(
+                EPOCH.next(), 1, NODE_A, new Timeline(4), TIMELINE, RENEWED.lsn(), LegacyText.RESTART_REASON, 0);
+        ClusterState state = HEALTHY.change()
+                .history(List.of(HEALTHY.history().get(0), restart))
+                .lastTimeline(Optional.of(new ReservedTimeline(EPOCH.next(), restart.timeline())))
+                .build();
+        ServerBuilder interrupted = server(NODE_B).position(position(3, "0/3000200"));
+        assertThat(LostWal.lossyPromotion(view(NODE_B, state, interrupted))).isEmpty();
+
+        memory.withWal(FlushedWal.advance(Optional.empty(), server(NODE_B).build()), Optional.empty());
+        assertThat(LostWal.lossyPromotion(view(NODE_B, state, interrupted))).contains(restart);
+    }
+
+    @Test
+    void a_timeline_is_unreported_only_if_it_is_later_than_the_flush_record_and_has_no_promotion() {
+        Optional<FlushedWal> known =
+                FlushedWal.advance(Optional.empty(), server(NODE_B).build());
+        ServerBuilder moved = server(NODE_B).position(position(3, "0/3000200"));
+        ClusterState reported = forkedAtRenewal(NODE_A, LegacyText.RESTART_REASON);
+
+        assertThat(LostWal.isOnUnreportedTimeline(HEALTHY, moved.build(), known))
+                .isTrue();
+        assertThat(LostWal.isOnUnreportedTimeline(reported, moved.build(), known))
+                .isFalse();
+        assertThat(LostWal.isOnUnreportedTimeline(
+                        HEALTHY,
+                        server(NODE_B).position(position(1, "0/1000000")).build(),
+                        known))
+                .isFalse();
+        assertThat(LostWal.isOnUnreportedTimeline(
+                        HEALTHY,
+                        moved.incarnation(Optional.of(incarnation(NODE_B, 7))).build(),
+                        known))
+                .isFalse();
+    }
+
+    @Test
+    void across_an_unreported_promotion_the_primary_determines_whether_the_node_has_wal_beyond_the_fork() {
+        Promotion restart = new Promotion(
+                EPOCH.next(), 1, NODE_A, new Timeline(4), new Timeline(3), Lsn.parse("0/4000000"), "a test", 0);
+        ClusterState state = forkedAtRenewal(NODE_A, LegacyText.RESTART_REASON)
+                .change()
+                .history(List.of(HEALTHY.history().get(0), restart))
+                .lastTimeline(Optional.of(new ReservedTimeline(EPOCH.next(), restart.timeline())))
+                .build();
+        assertThat(LineageEvaluation.read(view(NODE_B, state, server(NODE_B)))).isEqualTo(NodeFacts.Lineage.NOT_TOLD);
+
+        memory.withUpstreamAnswer(new UpstreamAnswer(EPOCH.next(), LATER, UpstreamAnswer.Verdict.DIVERGED, "a test"));
+        assertThat(LineageEvaluation.read(view(NODE_B, state, server(NODE_B))))
+                .isEqualTo(NodeFacts.Lineage.LOST_BY_PRIMARY);
     }
 
     private NodeFacts.Lineage lineageWith(WalPosition acknowledged, long promotionId, ClusterState state) {
