@@ -123,6 +123,31 @@ class NodeRulesExhaustiveTest {
     }
 
     @Test
+    void only_a_recorded_primary_that_is_not_handing_over_changes_its_synchronous_standbys_or_admits_clients() {
+        everywhere((facts, action) -> {
+            boolean isServing = facts.standing().mayWrite()
+                    && facts.server() == Server.PRIMARY
+                    && facts.is(Fact.PROMOTION_RECORDED)
+                    && !facts.is(Fact.HANDOVER_ASKED);
+            return switch (action) {
+                case KEEP_SYNC -> isServing;
+                case ADMIT_CLIENTS -> isServing && facts.is(Fact.MAY_ADMIT);
+                default -> true;
+            };
+        });
+    }
+
+    @Test
+    void a_standby_follows_only_a_recorded_primary_and_only_with_wal_that_is_not_known_to_conflict() {
+        everywhere((facts, action) -> {
+            // A server that refuses the agent cannot report its WAL position.
+            boolean mayFit = facts.lineage() == Lineage.IN_LINE || facts.server() == Server.REFUSING;
+            return action != NodeAction.FOLLOW
+                    || (facts.is(Fact.PRIMARY_RECORDED) && facts.identity() == Identity.SAME && mayFit);
+        });
+    }
+
+    @Test
     void data_that_an_election_would_count_on_is_not_replaced() {
         everywhere((facts, action) ->
                 !(action == NodeAction.CLONE || action == NodeAction.REWIND) || !facts.is(Fact.COUNTED));
