@@ -24,8 +24,11 @@ import io.quorate.agent.core.observation.ElectionPromise;
 import io.quorate.agent.core.observation.NodeStatus;
 import io.quorate.agent.network.peer.StatusBuilder;
 import io.quorate.consensus.command.ClusterCommand;
+import io.quorate.consensus.command.ClusterCommand.EndSwitchover;
 import io.quorate.consensus.command.ClusterCommand.ExpireLease;
 import io.quorate.consensus.command.ClusterCommand.GrantLease;
+import io.quorate.consensus.model.Acknowledgements;
+import io.quorate.consensus.model.ClusterRelease;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
@@ -35,6 +38,7 @@ import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.model.Vacancy;
+import io.quorate.consensus.model.WalPosition;
 import io.quorate.consensus.statemachine.ClusterStateMachine;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -70,8 +74,20 @@ class ClusterRulesTest {
                 .lease(Optional.of(unused))
                 .lastEpoch(new Epoch(2))
                 .build();
+        assertThat(decide(silentFor(coordinatorView(state, standby(NODE_B)), Duration.ofSeconds(3))))
+                .isInstanceOf(Wait.class);
         assertThat(proposed(silentFor(coordinatorView(state, standby(NODE_B)), Duration.ofMillis(3001))))
                 .isEqualTo(new ExpireLease(new Epoch(2), 0));
+    }
+
+    @Test
+    void the_lease_does_not_expire_while_the_cluster_is_being_detached() {
+        ClusterState state = ClusterStates.healthy()
+                .change()
+                .release(Optional.of(new ClusterRelease(NODE_A, EPOCH, "ops", false)))
+                .build();
+        assertThat(decide(silentFor(coordinatorView(state, standby(NODE_B)), Duration.ofHours(1))))
+                .isInstanceOf(Wait.class);
     }
 
     @Test
@@ -89,6 +105,17 @@ class ClusterRulesTest {
                 promised(NODE_B, EPOCH, at(2, "0/3000000")),
                 promised(NODE_C, EPOCH, at(2, "0/3000200")));
         assertThat(granted(view).holder()).isEqualTo(NODE_C);
+    }
+
+    @Test
+    void an_async_failover_reports_that_the_loss_may_be_larger_than_is_known() {
+        NodeStatus b = promised(NODE_B, EPOCH, at(2, "0/3000000"));
+        NodeStatus c = promised(NODE_C, EPOCH, at(2, "0/3000000"));
+        assertThat(granted(coordinatorView(ClusterStates.expired(), b, c)).reason())
+                .isEqualTo("the lease of node-a expired; it may have had more WAL than any standby received");
+        assertThat(granted(coordinatorView(ClusterStates.quorum(ClusterStates.expired()), b, c))
+                        .reason())
+                .isEqualTo("the lease of node-a expired");
     }
 
     @Test
@@ -281,6 +308,71 @@ class ClusterRulesTest {
                 promised(NODE_B, EPOCH, at(2, "0/3000000")),
                 promised(NODE_C, EPOCH, at(2, "0/3000100")));
         assertThat(granted(view).holder()).isEqualTo(NODE_C);
+    }
+
+    @Test
+    void a_successor_that_lacks_the_final_wal_is_awaited_but_not_granted() {
+        CoordinatorView view = coordinatorView(
+                ClusterStates.released(),
+                promised(NODE_B, EPOCH, at(2, "0/3000000")),
+                promised(NODE_C, EPOCH, at(2, "0/3000100")));
+        assertThat(reason(view)).contains("waiting for the switchover target node-b");
+    }
+
+    @Test
+    void a_successor_that_lacks_the_acknowledged_position_is_not_granted() {
+        ClusterState state = ClusterStates.quorum(ClusterStates.released())
+                .change()
+                .acknowledgements(Acknowledgements.NONE.withPosition(Optional.of(at(2, "0/3000200"))))
+                .build();
+        assertThat(reason(coordinatorView(state, promised(NODE_B, EPOCH, at(2, "0/3000100")))))
+                .contains("waiting for the switchover target node-b");
+    }
+
+    @Test
+    void after_a_stop_of_the_cluster_a_reachable_last_primary_is_awaited_for_a_limited_time() {
+        WalPosition end = at(2, "0/3000100");
+        ClusterState stopped = ClusterStates.vacant(new Vacancy(
+                EPOCH, NODE_A, true, Optional.of(end), true, "stopped", Optional.of(NODE_A), Optional.empty()));
+        NodeStatus ready = promised(NODE_B, EPOCH, end);
+        Duration soon = Duration.ofSeconds(29);
+
+        assertThat(reason(coordinatorView(stopped, soon, standby(NODE_A), ready)))
+                .contains("waiting for the last primary node-a");
+        assertThat(granted(coordinatorView(stopped, soon, promised(NODE_A, EPOCH, end), ready))
+                        .holder())
+                .isEqualTo(NODE_A);
+        assertThat(granted(coordinatorView(stopped, soon, ready)).holder()).isEqualTo(NODE_B);
+        assertThat(granted(coordinatorView(stopped, Duration.ofSeconds(30), standby(NODE_A), ready))
+                        .holder())
+                .isEqualTo(NODE_B);
+    }
+
+    @Test
+    void a_stalled_switchover_is_cancelled_even_in_a_pause() {
+        ClusterState running = ClusterStates.switchingOver(Switchover.Kind.SWITCHOVER);
+        ClusterState paused =
+                running.change().pause(ClusterStates.paused().pause()).build();
+        Duration timeout = ClusterRules.SWITCHOVER_STALL_TIMEOUT;
+
+        for (ClusterState state : List.of(running, paused)) {
+            assertThat(decide(switchingFor(state, timeout))).isInstanceOf(Wait.class);
+            assertThat(proposed(switchingFor(state, timeout.plusMillis(1)))).isInstanceOf(EndSwitchover.class);
+        }
+    }
+
+    private static CoordinatorView switchingFor(ClusterState state, Duration time) {
+        CoordinatorView view = coordinatorView(state, standby(NODE_B));
+        return new CoordinatorView(
+                view.self(),
+                view.cluster(),
+                view.leadingFor(),
+                view.leaseSilence(),
+                view.withoutHolderFor(),
+                time,
+                view.sinceTransfer(),
+                view.detectorResult(),
+                false);
     }
 
     @Test

@@ -24,10 +24,13 @@ import io.quorate.consensus.command.ClusterCommand.GrantLease;
 import io.quorate.consensus.command.DoubtLease;
 import io.quorate.consensus.command.EagerFormat;
 import io.quorate.consensus.command.UseEagerFailover;
+import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.Switchover;
 import io.quorate.consensus.statemachine.ClusterStateMachine;
 import java.time.Duration;
 import java.util.Map;
@@ -102,6 +105,63 @@ class SuspicionRulesTest {
         assertThat(grant.holder()).isEqualTo(NODE_C);
         assertThat(ClusterStateMachine.apply(suspected(), grant).rejection()).isEmpty();
         assertThat(decide(suspected(), SILENT, false, b, promised(NODE_C, "0/3000100", 4))
+                        .action())
+                .isInstanceOf(ClusterAction.Wait.class);
+    }
+
+    @Test
+    void in_strict_mode_the_holder_is_suspected_only_if_the_next_primary_would_have_enough_standbys() {
+        NodeStatus b = missing(NODE_B).build();
+        NodeStatus c = missing(NODE_C).build();
+
+        assertThat(decide(strict(1), SILENT, false, b, c).ruleId()).isEqualTo("C13");
+        assertThat(decide(strict(2), SILENT, false, b, c).ruleId()).isEqualTo("C99");
+    }
+
+    private static ClusterState strict(int acknowledgements) {
+        ClusterSettings usual = ClusterSettings.DEFAULT;
+        ClusterSettings strict = new ClusterSettings(
+                usual.leaseDuration(),
+                usual.leaseMargin(),
+                usual.renewalInterval(),
+                Durability.STRICT,
+                acknowledgements,
+                usual.maxLagOnFailoverBytes());
+        return eager().change().settings(strict.withEagerFailover(true)).build();
+    }
+
+    @Test
+    void a_standby_that_has_lost_the_primary_is_awaited_briefly_although_its_promise_is_not_needed() {
+        ClusterState onePromiseSuffices = suspected()
+                .change()
+                .sync(Optional.of(ClusterStates.established(Map.of(NODE_B, incarnation(NODE_B)), 1)))
+                .build();
+        NodeStatus b = promised(NODE_B, "0/3000000", 5);
+        NodeStatus c = missing(NODE_C).build();
+        NodeStatus delayed = missing(NODE_C).replayDelay("1h").build();
+        DetectorResult later = new DetectorResult(SECOND, Optional.of(SECOND), SECOND, Optional.empty(), false);
+
+        assertThat(decide(onePromiseSuffices, SILENT, false, b, c).action()).isInstanceOf(ClusterAction.Wait.class);
+        assertThat(decide(onePromiseSuffices, later, false, b, c).action()).isInstanceOf(ClusterAction.Propose.class);
+        assertThat(decide(onePromiseSuffices, SILENT, false, b, delayed).action())
+                .isInstanceOf(ClusterAction.Propose.class);
+    }
+
+    @Test
+    void a_pending_manual_failover_waits_for_the_expiry_of_the_lease() {
+        ClusterState failingOver = suspected()
+                .change()
+                .switchover(
+                        ClusterStates.switchingOver(Switchover.Kind.FAILOVER).switchover())
+                .lastSwitchoverId(1)
+                .build();
+
+        assertThat(decide(
+                                failingOver,
+                                SILENT,
+                                false,
+                                promised(NODE_B, "0/3000000", 5),
+                                promised(NODE_C, "0/3000000", 5))
                         .action())
                 .isInstanceOf(ClusterAction.Wait.class);
     }
