@@ -68,7 +68,7 @@ public record GrantEvidence(ClusterState state, NodeId grantee) implements Evide
      * above 0 unless it was the last holder, which may be the only node with all writes. The promises must come from
      * distinct data members, including the grantee (EVIDENCE_DOES_NOT_FIT).
      *
-     * <p>The grantee must not be behind any promising node, the acknowledged position or the final WAL position of the last primary
+     * <p>The grantee must not be behind any promise in the command, the acknowledged position or the final WAL position of the last primary
      * (BEHIND_EVIDENCE). If there is no final position, the promises must cover every acknowledged write
      * (TOO_FEW_PROMISES, {@link Promises#coverAllAcknowledgedWrites}). With {@link Durability#ASYNC}, the grantee must
      * instead lack at most {@code maxLagOnFailoverBytes} of the WAL that the last primary is known to have written

@@ -28,7 +28,7 @@ final class LeaseTransitions {
     /**
      * Increments the renewal count and records the WAL position, if one is given. The node must hold the lease in this
      * epoch, so a renewal that arrives after the lease has ended is rejected. A longer configured duration applies
-     * immediately, but a shorter one only from the next epoch, because the coordinator may still be timing the longer
+     * immediately, but this command never shortens the lease (see {@link #renewFor}), because the coordinator may still be timing the longer
      * one. A renewal that carries the current resume number completes the resume.
      */
     static Transition renew(ClusterState state, RenewLease command) {
@@ -176,8 +176,8 @@ final class LeaseTransitions {
     private record WalEnd(Optional<WalPosition> position, boolean isFinal) {
 
         /**
-         * Returns the last known WAL position of the lease. A holder that was never promoted has written no WAL, so the
-         * position of its predecessor still applies.
+         * Returns the last known WAL position of the lease. Recording a promotion sets that position before any client is accepted, so a
+         * holder without one has acknowledged no commit, and the position of its predecessor still applies.
          */
         static WalEnd of(Lease lease) {
             if (lease.position().isPresent()) {

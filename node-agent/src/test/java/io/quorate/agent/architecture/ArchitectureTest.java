@@ -148,7 +148,8 @@ class ArchitectureTest {
                     "io.quorate.agent.network.transport",
                     "io.quorate.agent.feature.quorumrecovery"))
             .should()
-            .dependOnClassesThat(resideInAnyPackage("io.quorate.agent.postgres..", "io.quorate.agent.feature.upgrade.."))
+            .dependOnClassesThat(
+                    resideInAnyPackage("io.quorate.agent.postgres..", "io.quorate.agent.feature.upgrade.."))
             .because("the simulation replaces everything behind the port");
 
     @ArchTest

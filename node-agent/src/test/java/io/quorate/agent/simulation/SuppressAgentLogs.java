@@ -13,7 +13,8 @@ import org.slf4j.LoggerFactory;
  * keeps it enabled.
  */
 final class SuppressAgentLogs implements BeforeAllCallback, AfterAllCallback {
-    private static final List<String> VERBOSE_LOGGERS = List.of("io.quorate.agent.core.loop", "io.quorate.agent.core.fencing");
+    private static final List<String> VERBOSE_LOGGERS =
+            List.of("io.quorate.agent.core.loop", "io.quorate.agent.core.fencing");
 
     @Override
     public void beforeAll(ExtensionContext context) {

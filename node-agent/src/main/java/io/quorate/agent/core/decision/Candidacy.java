@@ -33,11 +33,12 @@ import java.util.stream.Collectors;
  * ({@link PromiseSource}).
  *
  * @param state the cluster state without a lease
- * @param candidates the promises of the nodes that can be elected, best first: ordered by most advanced WAL, then by having been primary when the cluster was stopped, then by
+ * @param candidates the promises of the nodes that can be elected, best first. Nodes with priority 0 come last, after unreachable nodes that the sync record does not need. Each
+ *     group is ordered by most advanced WAL, then by having been primary when the cluster was stopped, then by
  *     having no blocked port, then by having no known damage, then by the number of usable copies of replication slots, then by having replayed that WAL, then by site, then by priority, then by name
  * @param promises all promises, including those of nodes that are not candidates
  * @param obstacles at least one reason for every data member that is not a candidate
- * @param affectedByLostWal the nodes that report a {@link LostWal#obstacle}; a candidate need not have their WAL
+ * @param affectedByLostWal the nodes that report a {@link LostWal#obstacle}; they are ignored when a candidate's lag is computed
  * @param unranked the positions of the nodes on a timeline that the cluster has no record of, which therefore give no promise
  * @param introduction see {@link PromiseSource#introduction}
  */
@@ -149,7 +150,7 @@ public record Candidacy(
                 .thenComparing(Promise::node);
     }
 
-    /** Returns true if clients could not reach the node, and the synchronous standbys have every acknowledged write. */
+    /** Returns true if clients could not reach the node, and the other synchronous standbys have every acknowledged write. */
     private static boolean isBlockedAndNotNeeded(ClusterView vacant, NodeId node) {
         ClusterState state = vacant.state();
         boolean isBlocked = PortEvidence.seemsBlocked(vacant, node) || PortEvidence.hasJustGivenWay(vacant, node);
@@ -194,7 +195,7 @@ public record Candidacy(
 
     /**
      * Returns true if the node has priority 0 or is entering maintenance mode. Such a node is elected only if no other
-     * node can be.
+     * node can be, and with a configured priority of 0 only if it was the last lease holder.
      */
     public boolean isLastResort(NodeId node) {
         return priority(state, node) == 0;

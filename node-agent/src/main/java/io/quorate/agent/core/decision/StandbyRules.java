@@ -129,6 +129,7 @@ final class StandbyRules {
                     "this node has WAL that a primary flushed and then lost: keep the data directory until an operator rebuilds this node",
                     facts -> facts.lineage() == Lineage.LOST_BY_PRIMARY,
                     NodeAction.WAIT),
+            // This rule must precede N48, N49 and N58, which do not check whether an election needs this node.
             new NodeRule(
                     "N52",
                     "this node needs a rewind or a new clone, but an election would still need its promise: wait until the cluster no longer relies on it",

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks until when this node may accept writes. Only an applied renewal extends the deadline, counted from before the
- * renewal was sent. A renewal with an unknown outcome extends nothing. All calculations use the boot-time clock, so a
+ * renewal was sent. A renewal with an unknown outcome extends nothing; {@link #bound} and {@link #adopt} explain
+ * why they need no such renewal. All calculations use the boot-time clock, so a
  * machine that was suspended sees at the first check that its lease is unsafe.
  *
  * <p>Clock readings are rounded down by up to 10 ms on both sides of a comparison, which the lease margin covers. If
@@ -178,8 +179,8 @@ public final class LeaseClock {
     }
 
     /**
-     * One continuous period of holding a lease. The identity distinguishes it from an earlier or later tenure in the
-     * same epoch.
+     * One continuous period of holding a lease. The identity changes whenever the renewals that were already sent must be
+     * ignored.
      */
     private static final class Tenure {
         private final Object identity;
@@ -213,7 +214,7 @@ public final class LeaseClock {
         }
 
         /**
-         * Returns the tenure with the later of the two deadlines. A period that was declared safe stays safe, even if
+         * Returns the tenure with the later of the two deadlines. An applied renewal never moves the deadline earlier, even if
          * the lease duration has been shortened.
          */
         Tenure extendedTo(Duration until) {

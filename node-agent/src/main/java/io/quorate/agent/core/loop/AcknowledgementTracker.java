@@ -46,7 +46,8 @@ final class AcknowledgementTracker {
                         .filter(each -> each.timeline().equals(end.timeline()))
                         .findFirst());
         boolean isRecordable = view.isCaughtUp() && view.state().formatVersion() >= Acknowledgements.FORMAT;
-        boolean hasClusterData = view.server().systemIdentifier().equals(view.state().systemIdentifier());
+        boolean hasClusterData =
+                view.server().systemIdentifier().equals(view.state().systemIdentifier());
         if (promotion.isEmpty() || !isRecordable || !hasClusterData) {
             return Optional.empty();
         }
@@ -74,7 +75,8 @@ final class AcknowledgementTracker {
         Replication replication = view.server().replication();
         Optional<SyncReplication> record =
                 state.established().filter(sync -> sync.holder().equals(view.self()));
-        boolean isSynchronous = replication.configured().isPresent() && !state.activeSettings().isAsync();
+        boolean isSynchronous =
+                replication.configured().isPresent() && !state.activeSettings().isAsync();
         boolean isCurrentPrimary = state.primary().equals(Optional.of(promotion));
         if (record.isEmpty() || !isSynchronous || !isCurrentPrimary) {
             return Optional.empty();

@@ -195,7 +195,8 @@ public final class Coordinator {
                     "did not grant the lease: " + text,
                     ClusterFactsText.facts(view)));
         } else if (EAGER_FAILOVER_TRIAL_RULE.equals(decision.ruleId())) {
-            journal.note(Note.ofRule(view.state().lastEpoch(), EAGER_FAILOVER_TRIAL_RULE, text, ClusterFactsText.facts(view)));
+            journal.note(Note.ofRule(
+                    view.state().lastEpoch(), EAGER_FAILOVER_TRIAL_RULE, text, ClusterFactsText.facts(view)));
         }
     }
 

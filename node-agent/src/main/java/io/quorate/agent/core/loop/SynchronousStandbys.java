@@ -369,7 +369,8 @@ final class SynchronousStandbys {
             if (incarnation.isEmpty()) {
                 continue;
             }
-            boolean isInUse = recorded.containsKey(node) || configured.standbys().contains(node);
+            boolean isInUse =
+                    recorded.containsKey(node) || configured.standbys().contains(node);
             boolean mayCascadeNow = !hasFailedStandby && statuses.isToCascade(node);
             Duration unableToPromise = run.tracks().unableFor(node, !statuses.couldPromise(node, unreachable));
             standbys.add(new ObservedStandby(

@@ -37,7 +37,8 @@ public final class DatabaseDirectories {
     public static boolean hasNewerThan(Path data, Instant time) throws IOException {
         for (Path database : in(data)) {
             Path version = database.resolve(VERSION_FILE);
-            if (Files.exists(version) && Files.getLastModifiedTime(version).toInstant().isAfter(time)) {
+            if (Files.exists(version)
+                    && Files.getLastModifiedTime(version).toInstant().isAfter(time)) {
                 return true;
             }
         }

@@ -80,8 +80,8 @@ final class CrashRecoveryCheck {
             return Optional.empty();
         }
         // A copy in a later segment was replayed after the first segment had been written.
-        boolean mayHaveLaterCopy = DatabaseDirectories.hasNewerThan(data, 
-                Files.getLastModifiedTime(firstSegment.get()).toInstant().minus(TIME_RESOLUTION));
+        boolean mayHaveLaterCopy = DatabaseDirectories.hasNewerThan(
+                data, Files.getLastModifiedTime(firstSegment.get()).toInstant().minus(TIME_RESOLUTION));
         Lsn endOfFirstSegment = new Lsn(control.redo().value() | (control.walSegmentBytes() - 1));
         FileCopies copies = FileCopies.forCrashRecovery(control.recoveryEnd()
                 .filter(end -> control.isInRecovery())

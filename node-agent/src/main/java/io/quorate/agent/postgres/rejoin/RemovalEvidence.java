@@ -34,8 +34,7 @@ public final class RemovalEvidence {
     }
 
     /** Returns one verdict for each gap. */
-    public List<Verdict> answer(Question question)
-            throws IOException, OperationFailed, InterruptedException {
+    public List<Verdict> answer(Question question) throws IOException, OperationFailed, InterruptedException {
         if (!DataDirectoryProbe.systemIdentifier(context.files()).equals(Optional.of(question.system()))) {
             throw new OperationFailed("this node's data belongs to another database system");
         }

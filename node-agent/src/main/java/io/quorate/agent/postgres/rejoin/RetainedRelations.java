@@ -228,8 +228,9 @@ final class RetainedRelations {
         }
         long budget =
                 Math.min(retained.quota() - used, (free() - walBytes) / 2 - RetainedRejoinData.bytesBelow(expiring));
-        for (LongerFile file :
-                files.stream().sorted(Comparator.comparingLong(LongerFile::bytes)).toList()) {
+        for (LongerFile file : files.stream()
+                .sorted(Comparator.comparingLong(LongerFile::bytes))
+                .toList()) {
             long bytes = hasExpiring(file) ? 0 : file.bytes();
             if (bytes <= budget && keep(file.path().text(), expiringPath(file), file.from(), file.isWholeFile())) {
                 budget -= bytes;

@@ -258,7 +258,8 @@ final class RewindComparison {
         }
     }
 
-    private Optional<Long> firstPage(LongerFile longer, ControlData control, Predicate<byte[]> test) throws IOException {
+    private Optional<Long> firstPage(LongerFile longer, ControlData control, Predicate<byte[]> test)
+            throws IOException {
         Path file = data.resolve(longer.path().text());
         int pageBytes = control.pageBytes();
         for (long at = longer.from() / pageBytes * pageBytes; at < longer.localBytes(); at += pageBytes) {

@@ -95,7 +95,8 @@ public final class ReplacementDirectories {
      * @param version the major version of the new data; empty for a rollback to retained data
      */
     public void begin(Optional<Integer> version) throws IOException {
-        context.writer().write(progress, INCOMPLETE + version.map(String::valueOf).orElse(ROLLBACK) + "\n");
+        context.writer()
+                .write(progress, INCOMPLETE + version.map(String::valueOf).orElse(ROLLBACK) + "\n");
     }
 
     /** Moves the old data away from the data directory's path. */
