@@ -137,6 +137,7 @@ class RejoinIT {
         assertThat(a.server().problems()).anyMatch(problem -> problem.contains("primary_conninfo"));
     }
 
+    @Tag("slow")
     @Test
     void settings_for_all_roles_break_neither_rewind_nor_clone() {
         divergeByCrash();
@@ -365,6 +366,7 @@ class RejoinIT {
         assertThat(Files.isDirectory(kept.get(0).resolve("standby.signal"))).isTrue();
     }
 
+    @Tag("slow")
     @Test
     void a_standby_with_lower_limits_starts_with_the_primarys_values_and_reports_that() throws IOException {
         a.done(a.server().stopFast(LIMIT));
