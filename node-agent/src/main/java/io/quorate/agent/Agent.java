@@ -274,9 +274,7 @@ public final class Agent implements AutoCloseable {
         openApi(
                 channels, peers, restarts, images, rewinds, cluster, schedule, access, retained, down, roles, support,
                 pools);
-        Supplier<NodeSnapshots> snapshots =
-                () -> new NodeSnapshots(identity(), exchange, clock, log, views, clients::isLoadBalanced);
-        openClientListeners(clients, snapshots, views);
+        openClientListeners(clients, exchange, clock, log, views);
         opened(space).start(loop, () -> isServerStarting(log, exchange));
         startMonitors(monitor, switchovers);
         registry = Optional.of(opened(operations));
@@ -394,7 +392,10 @@ public final class Agent implements AutoCloseable {
         transport.credentials().ifPresent(own -> api.listenLocally(own.socketGate(), forwarder));
     }
 
-    private void openClientListeners(ClientRouting clients, Supplier<NodeSnapshots> snapshots, ClusterViews views) {
+    private void openClientListeners(
+            ClientRouting clients, StatusExchange exchange, LeaseClock clock, RatisClusterLog log, ClusterViews views) {
+        Supplier<NodeSnapshots> snapshots =
+                () -> new NodeSnapshots(identity(), exchange, clock, log, views, clients::isLoadBalanced);
         clientSide = Optional.of(clients);
         opened(clients.listen(snapshots, identity(), views));
     }

@@ -254,7 +254,7 @@ public record WalRecord(
         }
     }
 
-    /** The copy of a database's directory, which replay repeats (dbcommands_xlog.h). */
+    /** The copy of a database's directory, which replay repeats (dbase_redo in dbcommands.c). */
     public record DirectoryCopy(DatabaseDirectory from, DatabaseDirectory to) {
         public boolean isMove() {
             return from.database() == to.database();

@@ -239,7 +239,7 @@ class FileFormatsIT {
     private static Optional<String> changedDirectory(String description) {
         boolean hasHarmlessPruning =
                 DataDirectoryProbe.majorVersion(node.settings().data()).orElseThrow() < 19;
-        boolean isReadOnly = description.startsWith("XLOG FPI_FOR_HINT")
+        boolean isReadOnly = description.contains(" FPI_FOR_HINT ")
                 || (hasHarmlessPruning && description.matches("Heap2 (CLEAN|PRUNE|PRUNE_ON_ACCESS) .*"));
         return isReadOnly ? Optional.empty() : found("blkref #[0-9]+: rel ([0-9]+/[0-9]+)/", description);
     }
