@@ -13,6 +13,7 @@ import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -51,7 +52,14 @@ final class CrashRecoveryCheck {
      * @throws CloneRequired if the data is that of an unfinished rewind
      */
     void run() throws IOException, CloneRequired, InterruptedException {
-        Optional<String> damage = findDamage();
+        Optional<String> damage;
+        try {
+            damage = findDamage();
+        } catch (IOException | IllegalArgumentException | DirectoryIteratorException e) {
+            // PostgreSQL reports the file if it needs it, and may otherwise start.
+            LOG.atWarn().setCause(e).log("could not determine whether crash recovery damages a copied database");
+            return;
+        }
         if (damage.isEmpty()) {
             return;
         }

@@ -187,6 +187,14 @@ class FileCopyRejoinIT {
         assertThat(b.server().context().incarnation().damagedId().isPresent()).isEqualTo(isTemplateChanged);
     }
 
+    @Test
+    void an_unreadable_history_file_is_left_for_postgresql_to_report() throws IOException {
+        assertThat(b.server().kill(LIMIT)).isTrue();
+        Files.writeString(b.dataFile("pg_wal/00000003.history"), "garbage\n");
+
+        assertThat(b.failed(b.server().startFenced(LIMIT))).contains("syntax error in history file");
+    }
+
     private void crashAndStartStandby() {
         pair.awaitReplay(b, a);
         assertThat(b.server().kill(LIMIT)).isTrue();
