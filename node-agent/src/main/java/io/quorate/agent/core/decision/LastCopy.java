@@ -45,7 +45,10 @@ public final class LastCopy {
                 || (isBeyondForkOfPrimary && !own.isAbandonedIn(view.state()));
     }
 
-    /** Returns true if the Raft log names this node as one that keeps lost commits, and the node's own record of them is gone, for example because the data directory was moved. */
+    /**
+     * Returns true if the Raft log names this node as one that keeps lost commits, and the node's own record of them is
+     * gone, for example because the data directory was moved.
+     */
     static boolean isLastCopyOnlyByRaftLog(NodeView view) {
         return isRecorded(view)
                 && view.isCaughtUp()

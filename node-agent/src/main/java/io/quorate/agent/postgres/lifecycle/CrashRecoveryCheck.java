@@ -55,8 +55,11 @@ final class CrashRecoveryCheck {
         Optional<String> damage;
         try {
             damage = findDamage();
-        } catch (IOException | IllegalArgumentException | DirectoryIteratorException e) {
-            // PostgreSQL reports the file if it needs it, and may otherwise start.
+        } catch (IOException | DirectoryIteratorException e) {
+            // The error may be temporary, and the damage could not be found after the recovery.
+            throw new IOException("could not check whether crash recovery damages a copied database: " + e, e);
+        } catch (IllegalArgumentException e) {
+            // A history file is invalid. PostgreSQL reports the file if it needs it, and may otherwise start.
             LOG.atWarn().setCause(e).log("could not determine whether crash recovery damages a copied database");
             return;
         }

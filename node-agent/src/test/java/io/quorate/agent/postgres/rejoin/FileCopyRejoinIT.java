@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -193,6 +194,21 @@ class FileCopyRejoinIT {
         Files.writeString(b.dataFile("pg_wal/00000003.history"), "garbage\n");
 
         assertThat(b.failed(b.server().startFenced(LIMIT))).contains("syntax error in history file");
+    }
+
+    @Test
+    void a_crashed_standby_does_not_start_while_a_read_error_prevents_the_check() throws IOException {
+        assertThat(b.server().kill(LIMIT)).isTrue();
+        try (Stream<Path> files = Files.list(b.dataFile("pg_wal"))) {
+            for (Path segment : files.filter(file -> file.toString().matches(".*/[0-9A-F]{24}"))
+                    .toList()) {
+                Files.delete(segment);
+                Files.createDirectory(segment);
+            }
+        }
+
+        assertThat(b.failed(b.server().startFenced(LIMIT))).contains("could not check whether crash recovery");
+        assertThat(b.server().context().incarnation().damagedId()).isEmpty();
     }
 
     private void crashAndStartStandby() {
