@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 
 /**
  * The result of a node's health checks of its PostgreSQL server and disks. The lease does not depend on it, and
- * an election uses it only to order candidates with the same WAL.
+ * an election uses it only to order the candidates.
  *
  * @param isServerChecked false until the running server has been checked for the first time
  * @param issues the issues found, most severe first
@@ -22,14 +22,15 @@ public record HealthReport(
         Optional<Long> xidAge,
         Optional<Long> multixactAge,
         List<MissingData> missingData,
-        Latencies latencies) {
+        Latencies latencies,
+        Fitness fitness) {
     public HealthReport(
             boolean isServerChecked,
             List<HealthIssue> issues,
             Optional<Long> xidAge,
             Optional<Long> multixactAge,
             List<MissingData> missingData) {
-        this(isServerChecked, issues, xidAge, multixactAge, missingData, Latencies.UNKNOWN);
+        this(isServerChecked, issues, xidAge, multixactAge, missingData, Latencies.UNKNOWN, Fitness.UNKNOWN);
     }
 
     public static final HealthReport UNCHECKED = new HealthReport(false, List.of(), Optional.empty(), Optional.empty());
@@ -48,11 +49,15 @@ public record HealthReport(
     }
 
     public HealthReport withMissingData(List<MissingData> found) {
-        return new HealthReport(isServerChecked, issues, xidAge, multixactAge, found, latencies);
+        return new HealthReport(isServerChecked, issues, xidAge, multixactAge, found, latencies, fitness);
     }
 
     public HealthReport withLatencies(Latencies measured) {
-        return new HealthReport(isServerChecked, issues, xidAge, multixactAge, missingData, measured);
+        return new HealthReport(isServerChecked, issues, xidAge, multixactAge, missingData, measured, fitness);
+    }
+
+    public HealthReport withFitness(Fitness found) {
+        return new HealthReport(isServerChecked, issues, xidAge, multixactAge, missingData, latencies, found);
     }
 
     public HealthReport and(List<HealthIssue> more) {
@@ -64,7 +69,8 @@ public record HealthReport(
     }
 
     private HealthReport with(Stream<HealthIssue> others) {
-        return new HealthReport(isServerChecked, others.toList(), xidAge, multixactAge, missingData, latencies);
+        return new HealthReport(
+                isServerChecked, others.toList(), xidAge, multixactAge, missingData, latencies, fitness);
     }
 
     public Optional<HealthIssue> first(Effect effect) {

@@ -1,5 +1,6 @@
 package io.quorate.agent.network.peer;
 
+import io.quorate.agent.core.observation.Fitness;
 import io.quorate.agent.core.observation.HealthCondition;
 import io.quorate.agent.core.observation.HealthIssue;
 import io.quorate.agent.core.observation.HealthReport;
@@ -48,6 +49,9 @@ final class HealthReportCodec {
         latencies.raftDisk().ifPresent(disk -> message.setRaftDisk(encode(disk)));
         latencies.links().forEach((node, link) -> message.putLinks(node.name(), encode(link)));
         latencies.obstacle().ifPresent(message::setSwitchoverObstacle);
+        if (!report.fitness().equals(Fitness.UNKNOWN)) {
+            message.setFitness(FitnessCodec.encode(report.fitness()));
+        }
         return message.build();
     }
 
@@ -92,7 +96,8 @@ final class HealthReportCodec {
                                         missing.getOffset(),
                                         new Lsn(missing.getUnchangedSinceLsn()))))
                         .toList(),
-                latencies(message));
+                latencies(message),
+                FitnessCodec.decode(message.getFitness()));
     }
 
     private static Latencies latencies(HealthFigures message) {

@@ -1,0 +1,50 @@
+package io.quorate.agent.core.observation;
+
+import io.quorate.common.Remark;
+
+/**
+ * One reason why a node cannot serve all of its data. The texts may quote user input, so control characters are replaced.
+ *
+ * @param subject what is missing or wrong, in a spelling that is the same on every node: a library, a locale, a database or a directory
+ * @param database a database in which another node can check the subject, or an empty string
+ * @param cause the fact with its values, such as {@code library "$libdir/ip4r", which database "app" needs, is not installed}
+ * @param repair what the operator does about it, as an imperative clause
+ */
+public record Defect(Kind kind, String subject, String database, String cause, String repair) {
+
+    /** The kinds of defect, worst first. */
+    public enum Kind {
+        /** The server accepts no new session in any database. */
+        SESSIONS,
+        /** A volume that the data needs is missing. */
+        VOLUME,
+        /** A database that allows connections accepts no new session. */
+        DATABASE,
+        /** A library or another file of the installation is missing. */
+        LIBRARY,
+        LOCALE,
+        COLLATION,
+        ARCHITECTURE;
+
+        /** Returns true if the node cannot serve even the reads that do not touch the subject. */
+        public boolean stopsReads() {
+            return this == SESSIONS || this == VOLUME;
+        }
+    }
+
+    /** Identifies the same defect on different nodes. */
+    public record Key(Kind kind, String subject) {}
+
+    public Defect {
+        cause = printable(cause);
+        repair = printable(repair);
+    }
+
+    private static String printable(String text) {
+        return Remark.abbreviate(text.replaceAll("\\p{Cc}+", " "));
+    }
+
+    public Key key() {
+        return new Key(kind, subject);
+    }
+}
