@@ -449,6 +449,21 @@ public enum ProblemCode {
             "PostgreSQL refuses the application's connections",
             Hint.of(
                     "correct the cause as a superuser; if the application uses another role or database, set postgres.application_role and postgres.application_database in the agent configuration files")),
+    SHARED_MEMORY_LOST(
+            ProblemSeverity.WRITES_WAIT,
+            "every login fails, because PostgreSQL's shared memory was removed",
+            Hint.of("set RemoveIPC=no in /etc/systemd/logind.conf; if the agent does not restart PostgreSQL, run"
+                    + " 'clusterctl restart NODE', on the primary with --in-place")),
+    CATALOG_UNREADABLE(
+            ProblemSeverity.WRITES_WAIT,
+            "every login fails, because PostgreSQL cannot read a file of its system catalogs",
+            Hint.of("restore the file or its permissions; otherwise switch over if the node is the primary, and rebuild"
+                    + " it with 'clusterctl reinit NODE'")),
+    RESOURCES_EXHAUSTED(
+            ProblemSeverity.WRITES_WAIT,
+            "every login fails, because PostgreSQL has reached a limit on processes, memory or open files",
+            Hint.of("on the host, raise the limit (TasksMax, LimitNPROC or LimitNOFILE of the service) or free memory,"
+                    + " or reduce the number of clients")),
     CONNECTIONS_EXHAUSTED(
             ProblemSeverity.WRITES_WAIT,
             "PostgreSQL has no free connection for clients",

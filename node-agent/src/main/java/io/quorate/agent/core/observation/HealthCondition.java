@@ -7,6 +7,9 @@ import java.util.Locale;
  * A condition of a node's PostgreSQL or disks that the lease and the role do not show. Each has a {@link ProblemCode} of the same name.
  */
 public enum HealthCondition {
+    SHARED_MEMORY_LOST(Effect.WRITES_REFUSED, Scope.NODE),
+    CATALOG_UNREADABLE(Effect.WRITES_REFUSED, Scope.NODE),
+    RESOURCES_EXHAUSTED(Effect.WRITES_REFUSED, Scope.NODE),
     XID_LIMIT(Effect.WRITES_REFUSED, Scope.PRIMARY),
     MULTIXACT_LIMIT(Effect.WRITES_REFUSED, Scope.PRIMARY),
     READ_ONLY(Effect.WRITES_REFUSED, Scope.PRIMARY),

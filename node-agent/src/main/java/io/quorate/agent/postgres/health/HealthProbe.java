@@ -6,6 +6,7 @@ import io.quorate.agent.core.observation.HealthReport;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ConfigFileBytes;
 import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.session.HostFault;
 import io.quorate.agent.postgres.session.RefusedByServer;
 import io.quorate.agent.postgres.session.ServerSession;
 import java.io.IOException;
@@ -97,10 +98,11 @@ public final class HealthProbe implements AutoCloseable {
 
     /**
      * Converts a rejected login into a report. A rejection that concerns only the agent's role or database says nothing
-     * about clients, and is rethrown.
+     * about clients, and is rethrown. So is a fault of the host, which {@link LoginCheck} reports if it lasts.
      */
     private static HealthReport refused(RefusedByServer refusal) throws RefusedByServer {
-        if (!refusal.isOutOfConnections() && !refusal.isForSession()) {
+        boolean concernsClients = refusal.isOutOfConnections() || refusal.isForSession();
+        if (!concernsClients || HostFault.of(refusal).isPresent()) {
             throw refusal;
         }
         HealthCondition condition = refusal.isOutOfConnections()

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.monitor;
 
+import io.quorate.agent.core.observation.Fitness;
 import io.quorate.agent.core.observation.HealthCondition;
 import io.quorate.agent.core.observation.HealthIssue;
 import io.quorate.agent.core.observation.HealthReport;
@@ -10,6 +11,7 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.health.HealthProbe;
 import io.quorate.agent.postgres.health.KnownDamage;
+import io.quorate.agent.postgres.health.LoginCheck;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
@@ -40,6 +42,7 @@ public final class ServerHealth implements AutoCloseable {
     private final ServerContext context;
     private final LongSupplier nanoTime;
     private final KnownDamage damage;
+    private final LoginCheck logins;
     private volatile Optional<String> serverRun = Optional.empty();
     private HealthProbe probe;
     private long nextProbe;
@@ -53,6 +56,7 @@ public final class ServerHealth implements AutoCloseable {
         this.context = context;
         this.nanoTime = nanoTime;
         this.damage = new KnownDamage(context);
+        this.logins = new LoginCheck(context, nanoTime);
         this.probe = new HealthProbe(context, damage, nanoTime);
         long now = nanoTime.getAsLong();
         this.nextProbe = now;
@@ -78,6 +82,9 @@ public final class ServerHealth implements AutoCloseable {
             LOG.atDebug().setCause(e).log("could not check the state of PostgreSQL");
             latest = new Result(latest.report(), latest.at(), String.valueOf(e.getMessage()));
         }
+        if (serverRun.isPresent()) {
+            logins.poll();
+        }
         checkSpace();
     }
 
@@ -100,7 +107,7 @@ public final class ServerHealth implements AutoCloseable {
 
     /** Returns true if nothing needs to be followed closely. Must be called by the polling thread. */
     public boolean isIdle() {
-        return probe.isIdle() && report().issues().isEmpty();
+        return probe.isIdle() && logins.isIdle() && report().issues().isEmpty();
     }
 
     /**
@@ -133,6 +140,7 @@ public final class ServerHealth implements AutoCloseable {
     }
 
     private void forgetServer() {
+        logins.forgetServer();
         probe.close();
         probe = new HealthProbe(context, damage, nanoTime);
         nextProbe = nanoTime.getAsLong();
@@ -162,6 +170,8 @@ public final class ServerHealth implements AutoCloseable {
     public HealthReport report() {
         Result result = latest;
         HealthReport report = result.report()
+                .withFitness(Fitness.UNKNOWN.and(logins.defects()))
+                .and(logins.issues())
                 .and(lowSpace)
                 .and(damaged)
                 .withMissingData(Stream.concat(context.problems().missingData().stream(), damage.examples().stream())

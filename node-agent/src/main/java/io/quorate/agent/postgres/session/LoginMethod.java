@@ -27,7 +27,7 @@ record LoginMethod(String role, String database, boolean isWalsender) {
         return equals(refused)
                 || refusal.isForLock()
                 || (refusal.isForRole() && role.equals(refused.role))
-                || (refusal.isForDatabase() && database.equals(refused.database))
+                || ((refusal.isForDatabase() || refusal.hostFault().isPresent()) && database.equals(refused.database))
                 || (refusal.isOutOfConnections() && isWalsender == refused.isWalsender);
     }
 }

@@ -24,7 +24,7 @@ final class LoginProblem {
     static String replicationRejected(RefusedByServer refusal) {
         return "PostgreSQL is running, but rejects the replication connection that the agent needs to read its WAL position: "
                 + refusal.getMessage() + "; "
-                + (refusal.isOutOfConnections()
+                + (refusal.isOutOfConnections() && refusal.hostFault().isEmpty()
                         ? "close some replication connections, or increase max_wal_senders"
                         : SEE_SERVER_LOG);
     }
@@ -35,6 +35,15 @@ final class LoginProblem {
     }
 
     private static String remedy(LoginMethod usual, RefusedByServer refusal) {
+        if (refusal.hostFault().isPresent()) {
+            return switch (refusal.hostFault().get()) {
+                case SHARED_MEMORY ->
+                    "its shared memory was removed, for example by systemd's RemoveIPC, and only a restart repairs that";
+                case CATALOG -> "restore the file or its permissions, or rebuild the node";
+                case RESOURCES ->
+                    "check the host's memory, and the limits on processes (TasksMax, LimitNPROC) and open files";
+            };
+        }
         if (refusal.isForLock()) {
             return "wait for that session to finish, or terminate it (an open session can find it in pg_locks); after the loss of a"
                     + " primary, the lock is released by the WAL of the next primary";

@@ -33,13 +33,16 @@ public final class RefusedByServer extends SQLException {
 
     private final boolean isForFile;
 
-    private RefusedByServer(String message, String state, boolean isForFile) {
+    private final transient Optional<HostFault> hostFault;
+
+    private RefusedByServer(String message, String state, boolean isForFile, Optional<HostFault> hostFault) {
         super(message, state);
         this.isForFile = isForFile;
+        this.hostFault = hostFault;
     }
 
     private RefusedByServer(String message, String state) {
-        this(message, state, false);
+        this(message, state, false, Optional.empty());
     }
 
     /**
@@ -57,7 +60,8 @@ public final class RefusedByServer extends SQLException {
                 .map(said -> new RefusedByServer(
                         said.getSeverity() + ": " + said.getMessage() + " (SQLSTATE " + state(said) + ")",
                         state(said),
-                        STORAGE.contains(String.valueOf(said.getFile()))));
+                        STORAGE.contains(String.valueOf(said.getFile())),
+                        HostFault.of(said)));
     }
 
     /**
@@ -75,7 +79,7 @@ public final class RefusedByServer extends SQLException {
      * case, with no SQLSTATE.
      */
     static RefusedByServer forkFailed(String message) {
-        return new RefusedByServer(message, NO_PROCESS);
+        return new RefusedByServer(message, NO_PROCESS, false, Optional.of(HostFault.RESOURCES));
     }
 
     /**
@@ -100,26 +104,34 @@ public final class RefusedByServer extends SQLException {
         return TOO_MANY_CONNECTIONS.equals(getSQLState()) || NO_PROCESS.equals(getSQLState());
     }
 
+    Optional<HostFault> hostFault() {
+        return hostFault;
+    }
+
     /** Returns true if a lock blocks all logins. */
     boolean isForLock() {
         return LOCKED.equals(getSQLState());
     }
 
     /**
-     * Returns true if the cause is not capacity, role or database, but something that affects every session, such as a
+     * Returns true if the cause is not capacity, role, database or host, but a setting that affects every session, such as a
      * preloaded library.
      */
     public boolean isForSession() {
-        return !isOutOfConnections() && !isForDatabase() && !getSQLState().startsWith(AUTHORIZATION_CLASS);
+        return hostFault.isEmpty()
+                && !isOutOfConnections()
+                && !isForDatabase()
+                && !getSQLState().startsWith(AUTHORIZATION_CLASS);
     }
 
     /** Returns true if every session in this database would be rejected in the same way. */
-    boolean isForDatabase() {
-        return DATABASE_ERRORS.contains(getSQLState());
+    public boolean isForDatabase() {
+        return hostFault.isEmpty() && DATABASE_ERRORS.contains(getSQLState());
     }
 
     /** Returns true if every session of this role would be rejected in the same way. */
     boolean isForRole() {
-        return getSQLState().startsWith(AUTHORIZATION_CLASS) || (NO_SUPERUSER.equals(getSQLState()) && !isForFile);
+        return getSQLState().startsWith(AUTHORIZATION_CLASS)
+                || (NO_SUPERUSER.equals(getSQLState()) && !isForFile && hostFault.isEmpty());
     }
 }

@@ -57,6 +57,7 @@ public final class ServerSessions {
     private final String superuser;
     private final PrivateSocket socket;
     private final Problems problems;
+    private final List<String> databases;
     private final Logins superuserFirst;
     private final Logins agentRoleFirst;
     private final LoginBackoff backoff = new LoginBackoff(System::nanoTime);
@@ -77,7 +78,9 @@ public final class ServerSessions {
         this.superuser = settings.superuser();
         this.socket = new PrivateSocket(files, settings.port());
         this.problems = problems;
-        List<String> databases = List.of(UpstreamConfig.DATABASE, settings.applicationDatabase(), TEMPLATE);
+        this.databases = Stream.of(UpstreamConfig.DATABASE, settings.applicationDatabase(), TEMPLATE)
+                .distinct()
+                .toList();
         this.superuserFirst = Logins.of(superuser, AGENT_ROLE, databases, problems);
         this.agentRoleFirst = Logins.of(AGENT_ROLE, superuser, databases, problems);
     }
@@ -104,6 +107,11 @@ public final class ServerSessions {
             // An earlier agent started the server. In any case, a session falls back to the other role.
             return superuser;
         }
+    }
+
+    /** Returns the databases in which the agent tries to log in, with the usual one first. */
+    public List<String> loginDatabases() {
+        return databases;
     }
 
     private Logins logins() {
