@@ -34,6 +34,7 @@ public enum Task {
     LOAD("load-watch", 1, 4, WARN, "check the protection from PostgreSQL's load"),
 
     HEALTH("health-monitor", 1, 10, ERROR, "check the server's health", START, SETTINGS, STATUS, SERVER_EDIT),
+    FITNESS("fitness-check", 1, 10, WARN, "check whether this node can serve its data"),
     REPAIR("upkeep", 5, 45, WARN, "check and repair the PostgreSQL server", START, SERVER_EDIT),
     PARAMETERS("settings", 5, 120, WARN, "apply the cluster-wide settings", START, SETTINGS),
     ARCHIVE("archive", 0.25, 1, WARN, "reconcile the WAL archive"),
@@ -57,7 +58,7 @@ public enum Task {
     CERTIFICATES("access", 1, 0, ERROR, "store the revoked client certificates");
 
     /** These tasks are expensive, and no change of the primary needs them at once. See {@link Scheduler#setOutage}. */
-    static final Set<Task> YIELDING = Set.of(HEALTH, REPAIR, PARAMETERS, BACKUPS, AGENT_CONFIG);
+    static final Set<Task> YIELDING = Set.of(HEALTH, FITNESS, REPAIR, PARAMETERS, BACKUPS, AGENT_CONFIG);
 
     public final Duration shortPeriod;
     final Duration idlePeriod;

@@ -43,8 +43,8 @@ class ArchitectureTest {
             pki:      .
             core:     . observation decision.sync decision decision.operator decision.standbycluster fencing events
                       server operations loop.eager loop
-            postgres: . format datadir session wal config health archive repair backup.schedule backup fetch rewind slots
-                      progress lifecycle catchup rejoin monitor staging standbyupgrade local
+            postgres: . format datadir session wal config health archive repair fitness backup.schedule backup fetch rewind
+                      slots progress lifecycle catchup rejoin monitor staging standbyupgrade local
             config:   .
             service:  .
             network:  . transport peer rpc

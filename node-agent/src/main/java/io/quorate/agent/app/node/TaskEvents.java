@@ -1,5 +1,6 @@
 package io.quorate.agent.app.node;
 
+import io.quorate.agent.core.observation.Defect;
 import io.quorate.agent.core.observation.HealthReport;
 import io.quorate.agent.core.observation.NodeStatus;
 import io.quorate.agent.network.peer.StatusBoard;
@@ -51,7 +52,12 @@ public record TaskEvents(NodeId self, Scheduler scheduler) {
                 status.guardAlive(),
                 status.remarks().slots(),
                 status.remarks().problems().stream().map(Remark::code).toList(),
-                status.remarks().health().map(HealthReport::missingData));
+                status.remarks().health().map(HealthReport::missingData),
+                status.remarks()
+                        .health()
+                        .map(report -> report.fitness().defects().stream()
+                                .map(Defect::key)
+                                .toList()));
         scheduler.observe(TaskEvent.STATUS, status.node(), values);
     }
 }

@@ -55,6 +55,7 @@ public final class HealthMonitor implements AutoCloseable {
         raftDisk.start();
         walDisk.ifPresent(FlushProbe::start);
         scheduler.start(task);
+        server.map(ServerHealth::fitnessTask).ifPresent(scheduler::start);
     }
 
     private boolean tick() {
@@ -65,6 +66,12 @@ public final class HealthMonitor implements AutoCloseable {
                 .flatMap(node ->
                         view.fresh(node).flatMap(status -> status.remarks().health()).stream())
                 .flatMap(report -> report.missingData().stream())
+                .toList()));
+        server.ifPresent(health -> health.compareFitness(view.statuses().keySet().stream()
+                .filter(node -> !node.equals(self))
+                .flatMap(node ->
+                        view.fresh(node).flatMap(status -> status.remarks().health()).stream())
+                .flatMap(report -> report.fitness().defects().stream())
                 .toList()));
         view.fresh(self).flatMap(status -> status.remarks().health()).ifPresent(report -> logChanges(report.issues()));
         return server.map(ServerHealth::isIdle).orElse(true);

@@ -1,9 +1,9 @@
 package io.quorate.agent.feature.standbycluster;
 
-import io.quorate.agent.feature.upgrade.check.UpgradeInstallationCheck;
 import io.quorate.agent.os.NameList;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
+import io.quorate.agent.postgres.fitness.CatalogQueries;
 import io.quorate.agent.postgres.rejoin.CloneLayout;
 import io.quorate.agent.postgres.session.ServerSession;
 import java.io.IOException;
@@ -43,9 +43,9 @@ final class SourceContents {
                     + " WHEN size > 0 THEN length(pg_read_binary_file(name, 0, 1, true)) END) FROM pg_ls_dir('.') name, pg_stat_file(name, true)";
 
     /** Before PostgreSQL 15, a database records no collation version, so that of the predefined collations is used. */
-    private static final String COLLATIONS = UpgradeInstallationCheck.COLLATIONS
-            + " UNION SELECT 'c', datcollate::text, (SELECT max(collversion) FROM pg_collation WHERE collprovider = 'c')"
-            + " FROM pg_database d WHERE datname = current_database() AND to_jsonb(d) ->> 'datlocprovider' IS NULL";
+    private static final String UNVERSIONED_DEFAULT =
+            " UNION SELECT 'c', datcollate::text, (SELECT max(collversion) FROM pg_collation WHERE collprovider = 'c')"
+                    + " FROM pg_database d WHERE datname = current_database() AND to_jsonb(d) ->> 'datlocprovider' IS NULL";
 
     private final Path programs;
     private final Consumer<String> refusals;
@@ -145,8 +145,9 @@ final class SourceContents {
             warnings.accept("these unlogged tables of database " + database
                     + " will be empty unless you run ALTER TABLE ... SET LOGGED: " + unlogged);
         }
-        checkLibraries(SourceCheck.column(session, UpgradeInstallationCheck.LIBRARIES), warnings);
-        for (List<Optional<String>> row : session.rows(COLLATIONS)) {
+        checkLibraries(SourceCheck.column(session, CatalogQueries.LIBRARIES), warnings);
+        for (List<Optional<String>> row :
+                session.rows(CatalogQueries.collations(session.majorVersion()) + UNVERSIONED_DEFAULT)) {
             String locale = row.get(1).orElse("C");
             if (row.get(0).equals(Optional.of("i"))) {
                 warnings.accept(

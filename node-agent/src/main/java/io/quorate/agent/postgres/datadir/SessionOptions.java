@@ -75,6 +75,15 @@ public final class SessionOptions {
                 + (majorVersion >= WITH_LOGIN_TRIGGERS ? " -c event_triggers=off" : "");
     }
 
+    /**
+     * Returns the options of a superuser session that reads a few rows of the catalogs, through their indexes. It must end well within
+     * the 5 s for which CREATE, ALTER and DROP DATABASE wait for other sessions, if possible even while the agent is stalled.
+     */
+    public static String forBriefSession(int majorVersion) {
+        return of(majorVersion) + " -c statement_timeout=1s -c lock_timeout=100ms -c enable_seqscan=off"
+                + (majorVersion >= WITH_IDLE_SESSION_TIMEOUT ? " -c idle_session_timeout=2s" : "");
+    }
+
     /** Returns {@code PGOPTIONS} for a program that connects as a superuser. */
     static String forSuperuserProgram(int majorVersion) {
         return of(majorVersion) + PROGRAM_OPTIONS + SUPERUSER_PROGRAM_OPTIONS;

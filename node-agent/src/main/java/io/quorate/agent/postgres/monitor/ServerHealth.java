@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.monitor;
 
+import io.quorate.agent.core.observation.Defect;
 import io.quorate.agent.core.observation.Fitness;
 import io.quorate.agent.core.observation.HealthCondition;
 import io.quorate.agent.core.observation.HealthIssue;
@@ -7,8 +8,12 @@ import io.quorate.agent.core.observation.HealthReport;
 import io.quorate.agent.core.observation.MissingData;
 import io.quorate.agent.os.LockFile;
 import io.quorate.agent.os.ProcessWork;
+import io.quorate.agent.os.Task;
+import io.quorate.agent.os.TaskRunner;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.ServerFiles;
+import io.quorate.agent.postgres.fitness.FitnessCheck;
 import io.quorate.agent.postgres.health.HealthProbe;
 import io.quorate.agent.postgres.health.KnownDamage;
 import io.quorate.agent.postgres.health.LoginCheck;
@@ -18,6 +23,9 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -43,6 +51,9 @@ public final class ServerHealth implements AutoCloseable {
     private final LongSupplier nanoTime;
     private final KnownDamage damage;
     private final LoginCheck logins;
+    private final FitnessCheck fitness;
+    private final TaskRunner fitnessTask = new TaskRunner(Task.FITNESS, this::checkFitness);
+    private volatile List<Defect> reportedDefects = List.of();
     private volatile Optional<String> serverRun = Optional.empty();
     private HealthProbe probe;
     private long nextProbe;
@@ -57,6 +68,7 @@ public final class ServerHealth implements AutoCloseable {
         this.nanoTime = nanoTime;
         this.damage = new KnownDamage(context);
         this.logins = new LoginCheck(context, nanoTime);
+        this.fitness = new FitnessCheck(context, nanoTime, logins);
         this.probe = new HealthProbe(context, damage, nanoTime);
         long now = nanoTime.getAsLong();
         this.nextProbe = now;
@@ -103,6 +115,54 @@ public final class ServerHealth implements AutoCloseable {
                             Stream.of(HealthCondition.CHECK_FAILED.issue("could not check the known damage: " + e)))
                     .toList();
         }
+    }
+
+    /** Returns the task that checks this node's {@link Fitness}. It has its own thread, so that a slow visit delays no other check. */
+    public TaskRunner fitnessTask() {
+        return fitnessTask;
+    }
+
+    /** Sets the defects that the other nodes report, each of which this node then confirms or refutes. */
+    public void compareFitness(List<Defect> reported) {
+        reportedDefects = List.copyOf(reported);
+    }
+
+    private boolean checkFitness() throws IOException, InterruptedException {
+        Optional<String> server = serverToVisit();
+        return server.isEmpty() || fitness.run(server.get(), reportedDefects);
+    }
+
+    private Optional<String> serverToVisit() {
+        boolean isInMaintenance = context.cluster()
+                .get()
+                .filter(state -> state.isInMaintenance(context.settings().node()))
+                .isPresent();
+        return isInMaintenance ? Optional.empty() : serverRun;
+    }
+
+    /**
+     * Visits the databases now, those with the oldest results first, and returns the node's fitness when all have been visited or the
+     * limit has passed. May be called from any thread except the control loop.
+     */
+    public Fitness recheckFitness(Duration limit) throws InterruptedException {
+        Deadline deadline = Deadline.in(limit);
+        FutureTask<Boolean> round = new FutureTask<>(() -> {
+            Optional<String> server = serverToVisit();
+            if (server.isPresent()) {
+                fitness.runRound(
+                        server.get(),
+                        () -> !deadline.hasPassed() && serverToVisit().equals(server));
+            }
+            return true;
+        });
+        try {
+            boolean unused = fitnessTask.execute(round) && deadline.await(round);
+        } catch (TimeoutException incomplete) {
+            LOG.atDebug().log("could not visit all databases {}", deadline.describe());
+        } catch (ExecutionException e) {
+            LOG.atWarn().log("could not check whether this node can serve its data: {}", String.valueOf(e.getCause()));
+        }
+        return report().fitness();
     }
 
     /** Returns true if nothing needs to be followed closely. Must be called by the polling thread. */
@@ -170,7 +230,7 @@ public final class ServerHealth implements AutoCloseable {
     public HealthReport report() {
         Result result = latest;
         HealthReport report = result.report()
-                .withFitness(Fitness.UNKNOWN.and(logins.defects()))
+                .withFitness(fitness.latest(reportedDefects).and(logins.defects()))
                 .and(logins.issues())
                 .and(lowSpace)
                 .and(damaged)
@@ -192,6 +252,7 @@ public final class ServerHealth implements AutoCloseable {
     /** Closes the probe's session. Must be called by the polling thread. */
     @Override
     public void close() {
+        fitnessTask.close();
         probe.close();
     }
 }

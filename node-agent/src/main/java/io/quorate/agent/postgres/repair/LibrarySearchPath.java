@@ -19,6 +19,7 @@ public record LibrarySearchPath(String libdir, String path) {
     private static final String LIBDIR = "$libdir";
     private static final String SUFFIX = ".so";
     private static final String RESTRICTED = "local_preload_libraries";
+    private static final int IGNORING_LIBDIR = 18;
 
     static LibrarySearchPath of(ServerSession session) throws SQLException {
         return new LibrarySearchPath(
@@ -54,19 +55,31 @@ public record LibrarySearchPath(String libdir, String path) {
     }
 
     private boolean isInstalled(String setting, String name) {
-        if (name.isEmpty()) {
-            return false;
-        }
-        if (name.contains("/")) {
-            return isFile(name);
-        }
-        return setting.equals(RESTRICTED)
-                ? isFile(LIBDIR + "/plugins/" + name)
-                : Stream.of(path.split(":")).anyMatch(directory -> isFile(directory + "/" + name));
+        return !name.isEmpty()
+                && candidates(setting, name).stream().anyMatch(file -> Files.isRegularFile(Path.of(file)));
     }
 
-    private boolean isFile(String name) {
-        String file = name.startsWith(LIBDIR) ? libdir + name.substring(LIBDIR.length()) : name;
-        return Files.isRegularFile(Path.of(file)) || Files.isRegularFile(Path.of(file + SUFFIX));
+    /** Returns the files that the server tries, in its order, for a library that the given parameter names. */
+    public List<String> candidates(String setting, String name) {
+        boolean isPlugin = setting.equals(RESTRICTED) && !name.contains("/");
+        return candidates(isPlugin ? LIBDIR + "/plugins/" + name : name);
+    }
+
+    /** Returns the files that the server tries for a C function. From version 18 on, it searches the path for {@code $libdir/name}. */
+    public List<String> candidatesForFunction(String name, int majorVersion) {
+        return candidates(majorVersion >= IGNORING_LIBDIR ? name.replaceFirst("^\\$libdir/(?=[^/]+$)", "") : name);
+    }
+
+    private List<String> candidates(String name) {
+        List<String> files = name.contains("/")
+                ? List.of(name)
+                : Stream.of(path.split(":"))
+                        .filter(directory -> !directory.isEmpty())
+                        .map(directory -> directory + "/" + name)
+                        .toList();
+        return Stream.of("", SUFFIX)
+                .flatMap(suffix -> files.stream().map(file -> file + suffix))
+                .map(file -> file.startsWith(LIBDIR) ? libdir + file.substring(LIBDIR.length()) : file)
+                .toList();
     }
 }

@@ -41,6 +41,19 @@ final class PrivateSocket {
         return connect(method, properties, deadline);
     }
 
+    /** Opens an ordinary session, and throws the driver's own exception, which has all fields of the server's error. */
+    ServerSession connectUnclassified(LoginMethod method, String options, Deadline deadline) throws SQLException {
+        Properties properties = properties(method, deadline);
+        properties.setProperty("options", options);
+        properties.setProperty("assumeMinServerVersion", "13");
+        return new ServerSession(ServerSession.connect(url(method), properties), false);
+    }
+
+    private String url(LoginMethod method) {
+        return "jdbc:postgresql://localhost:" + port + "/"
+                + URLEncoder.encode(method.database(), StandardCharsets.UTF_8);
+    }
+
     /** Opens a physical replication session, which has no database and accepts only replication commands. */
     ServerSession connectForReplication(LoginMethod method, Deadline deadline) throws SQLException {
         Properties properties = properties(method, deadline);
@@ -55,11 +68,10 @@ final class PrivateSocket {
     }
 
     private ServerSession connect(LoginMethod method, Properties properties, Deadline deadline) throws SQLException {
-        String url = "jdbc:postgresql://localhost:" + port + "/"
-                + URLEncoder.encode(method.database(), StandardCharsets.UTF_8);
         try {
             return new ServerSession(
-                    ServerSession.connect(url, properties), method.database().equals(UpstreamConfig.DATABASE));
+                    ServerSession.connect(url(method), properties),
+                    method.database().equals(UpstreamConfig.DATABASE));
         } catch (SQLException e) {
             RefusedByServer refusal = RefusedByServer.in(e)
                     .or(() -> RefusedByServer.byAuthenticationRequest(e))

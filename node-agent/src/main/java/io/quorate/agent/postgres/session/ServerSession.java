@@ -137,6 +137,11 @@ public final class ServerSession implements AutoCloseable {
         }
     }
 
+    /** Returns the major version that the server announced at the login. */
+    public int majorVersion() throws SQLException {
+        return connection.getMetaData().getDatabaseMajorVersion();
+    }
+
     public boolean isClosed() {
         try {
             return connection.isClosed();

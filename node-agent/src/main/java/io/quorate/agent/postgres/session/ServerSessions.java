@@ -153,6 +153,33 @@ public final class ServerSessions {
                 .connect(method -> connect(method, deadline));
     }
 
+    /**
+     * Opens a new session in the given database that delays no other session: see {@link SessionOptions#forBriefSession}. It never takes
+     * a replication connection, and a failure is the driver's own exception.
+     */
+    public ServerSession openBriefly(String database, Deadline deadline) throws SQLException {
+        String options = SessionOptions.forBriefSession(
+                DataDirectoryProbe.majorVersion(files.data()).orElse(0));
+        List<String> roles = logins().roles();
+        try {
+            return socket.connectUnclassified(new LoginMethod(roles.get(0), database, false), options, deadline);
+        } catch (SQLException e) {
+            boolean isForRole = RefusedByServer.in(e)
+                    .or(() -> RefusedByServer.byAuthenticationRequest(e))
+                    .filter(RefusedByServer::isForRole)
+                    .isPresent();
+            if (!isForRole || roles.size() == 1) {
+                throw e;
+            }
+            try {
+                return socket.connectUnclassified(new LoginMethod(roles.get(1), database, false), options, deadline);
+            } catch (SQLException withOtherRole) {
+                e.addSuppressed(withOtherRole);
+                throw e;
+            }
+        }
+    }
+
     /** Opens a new session without overriding any server settings, which shows whether clients can open sessions. */
     public ServerSession openAsClient(Deadline deadline) throws SQLException {
         return logins().client()

@@ -5,6 +5,7 @@ import static io.quorate.agent.feature.upgrade.check.UpgradeFindings.column;
 import static io.quorate.agent.feature.upgrade.check.UpgradeFindings.ifAny;
 import static io.quorate.agent.feature.upgrade.check.UpgradeFindings.rows;
 
+import io.quorate.agent.postgres.fitness.CatalogQueries;
 import io.quorate.agent.postgres.repair.OutputPlugins;
 import io.quorate.agent.postgres.session.ServerSession;
 import java.sql.SQLException;
@@ -21,37 +22,7 @@ import java.util.function.Consumer;
  * Checks that this node's installation of the new version has the libraries, extensions, dictionaries and collations
  * that the data uses.
  */
-public final class UpgradeInstallationCheck {
-    /**
-     * Queries the libraries of user-defined C functions. In all these queries, user-created objects have OIDs of 16384
-     * or higher.
-     */
-    public static final String LIBRARIES = "SELECT DISTINCT probin FROM pg_proc p JOIN pg_language l ON l.oid = prolang"
-            + " WHERE lanname = 'c' AND probin IS NOT NULL AND p.oid >= 16384";
-
-    private static final String LOADED = "SELECT name, setting FROM ("
-            + "(SELECT DISTINCT ON (lower(name)) lower(name) AS name, setting FROM pg_file_settings ORDER BY lower(name), seqno DESC)"
-            + " UNION SELECT split_part(line, '=', 1), substr(line, strpos(line, '=') + 1)"
-            + " FROM pg_db_role_setting, unnest(setconfig) line) s"
-            + " WHERE name IN ('session_preload_libraries', 'local_preload_libraries', 'archive_library')";
-
-    /** Queries the user-defined text search dictionaries whose template is built in or belongs to an extension. */
-    private static final String DICTIONARIES =
-            "SELECT quote_ident(dictname), quote_ident(tmplname), dictinitoption, quote_ident(extname)"
-                    + " FROM pg_ts_dict d JOIN pg_ts_template t ON t.oid = dicttemplate"
-                    + " LEFT JOIN pg_depend ON classid = 'pg_ts_template'::regclass AND objid = t.oid AND deptype = 'e'"
-                    + " LEFT JOIN pg_extension e ON e.oid = refobjid"
-                    + " WHERE d.oid >= 16384 AND dictinitoption IS NOT NULL AND (t.oid < 16384 OR extname IS NOT NULL)";
-
-    /** Queries the collations in use. The locale column has been renamed twice, so it is read through JSON. */
-    public static final String COLLATIONS = "SELECT collprovider::text,"
-            + " COALESCE(to_jsonb(c) ->> 'colllocale', to_jsonb(c) ->> 'colliculocale', collcollate::text), collversion"
-            + " FROM pg_collation c WHERE collprovider IN ('c', 'i') AND (oid >= 16384 OR oid IN"
-            + " (SELECT refobjid FROM pg_depend WHERE refclassid = 'pg_collation'::regclass AND objid >= 16384))"
-            + " UNION SELECT j ->> 'datlocprovider', COALESCE(j ->> 'datlocale', j ->> 'daticulocale', j ->> 'datcollate'),"
-            + " j ->> 'datcollversion' FROM pg_database d, to_jsonb(d) j"
-            + " WHERE datname = current_database() AND j ->> 'datlocprovider' IN ('c', 'i')";
-
+final class UpgradeInstallationCheck {
     private final UpgradeFindings found;
     private final ServerSession newServer;
     private final String newVersion;
@@ -78,7 +49,7 @@ public final class UpgradeInstallationCheck {
     }
 
     void collectSettings(ServerSession session) throws SQLException {
-        for (List<String> row : rows(session, LOADED)) {
+        for (List<String> row : rows(session, CatalogQueries.LOADED)) {
             for (String entry : row.get(1).split(",", -1)) {
                 String library = entry.replace("\"", "").strip();
                 boolean isPlugin = row.get(0).equals("local_preload_libraries") && !library.contains("/");
@@ -118,10 +89,10 @@ public final class UpgradeInstallationCheck {
     }
 
     void collectDatabase(ServerSession session, String database) throws SQLException {
-        note(libraries, column(session, LIBRARIES), "database " + database);
+        note(libraries, column(session, CatalogQueries.LIBRARIES), "database " + database);
         note(extensions, rows(session, "SELECT extname, extversion FROM pg_extension ORDER BY 1"), database);
-        note(dictionaries, rows(session, DICTIONARIES), database);
-        note(collations, rows(session, COLLATIONS), database);
+        note(dictionaries, rows(session, CatalogQueries.DICTIONARIES), database);
+        note(collations, rows(session, CatalogQueries.collations(session.majorVersion())), database);
     }
 
     private static <T> void note(Map<T, Set<String>> users, Collection<T> needed, String user) {
