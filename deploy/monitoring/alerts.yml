@@ -83,6 +83,15 @@ groups:
           summary: "The primary {{ $labels.node }} of {{ $labels.cluster }} refuses clients or their writes"
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratewritesrefused
 
+      - alert: QuoratePrimaryUnfit
+        expr: quorate_problem{code=~"unfit_.+", scope="node", severity="critical"} == 1
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "The primary {{ $labels.node }} of {{ $labels.cluster }} cannot serve all its data: {{ $labels.code }}"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quorateprimaryunfit
+
       - alert: QuorateDiskFull
         expr: quorate_disk_space_exhausted == 1
         for: 1m
@@ -178,6 +187,15 @@ groups:
         annotations:
           summary: "{{ $labels.node }} of {{ $labels.cluster }} needs up to {{ $value | humanizeDuration }} to renew its lease"
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoraterenewalsslow
+
+      - alert: QuorateStandbyUnfit
+        expr: quorate_problem{code=~"unfit_.+", scope="node", severity="warning"} == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The standby {{ $labels.node }} of {{ $labels.cluster }} cannot serve all its data: {{ $labels.code }}"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratestandbyunfit
 
       - alert: QuorateNodeDegraded
         expr: max_over_time(quorate_degraded_seconds[1m]) > 0

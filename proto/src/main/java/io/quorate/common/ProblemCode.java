@@ -325,6 +325,32 @@ public enum ProblemCode {
             ProblemSeverity.NODE,
             "some nodes cannot reach this node's PostgreSQL port",
             Hint.of("check postgres.listen on NODE, and the firewalls on the way to its PostgreSQL port")),
+    UNFIT_SESSIONS(
+            ProblemSeverity.NODE,
+            "PostgreSQL on the node accepts no new session",
+            Hint.of("see the server log on NODE for the error of the logins")),
+    UNFIT_VOLUME(
+            ProblemSeverity.NODE,
+            "the node lacks a volume that its data needs",
+            Hint.of("mount the volume on NODE, or rebuild the node")),
+    UNFIT_DATABASE(
+            ProblemSeverity.NODE,
+            "a database accepts no new session on the node",
+            Hint.of("see the server log on NODE, and rebuild the node if files are missing")),
+    UNFIT_LIBRARY(
+            ProblemSeverity.NODE,
+            "the node lacks a library or another file that its data needs",
+            Hint.of("install the package of the extension on NODE")),
+    UNFIT_LOCALE(
+            ProblemSeverity.NODE, "the node lacks a locale that its data needs", Hint.of("install the locale on NODE")),
+    UNFIT_COLLATION(
+            ProblemSeverity.NODE,
+            "a collation on the node has another version than the one with which the data was written",
+            Hint.of("use the same operating system version on all nodes, and run REINDEX after a system upgrade")),
+    UNFIT_ARCHITECTURE(
+            ProblemSeverity.NODE,
+            "the node has another processor architecture than the primary",
+            Hint.of("use the same architecture on all nodes, and run REINDEX after a change")),
     WRONG_UPSTREAM(
             ProblemSeverity.NODE,
             "the standby streams from a node that is not the primary",
@@ -733,6 +759,11 @@ public enum ProblemCode {
                     DETACHED -> true;
             default -> false;
         };
+    }
+
+    /** Returns true if the problem states that a node cannot serve all its data. */
+    public boolean isUnfitness() {
+        return name().startsWith("UNFIT_");
     }
 
     /** Returns true if a note stays a note even in a cluster that may have lost acknowledged writes. */

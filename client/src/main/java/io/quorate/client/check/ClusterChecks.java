@@ -53,13 +53,18 @@ final class ClusterChecks {
             return Judgement.ok("the standby cluster is " + SourceStatus.summary(status));
         }
         String writable = status.getPrimary() + " accepts writes in epoch " + status.getEpoch();
-        return WritablePrimary.obstacle(status)
+        Judgement writes = WritablePrimary.obstacle(status)
                 .map(why -> Judgement.critical(PausedPrimary.withWayOut(why, status)))
                 .or(() -> WritablePrimary.uncertainty(status).map(Judgement::unknown))
                 .or(() -> MemberHealth.ofPrimary(status)
                         .warning()
                         .map(why -> Judgement.warning(writable + ", but " + why)))
                 .orElseGet(() -> Judgement.ok(writable));
+        return status.getMembersList().stream()
+                .filter(member -> member.getMember().getName().equals(status.getPrimary()))
+                .findFirst()
+                .map(member -> StateChecks.withUnfitness(writes, status, member))
+                .orElse(writes);
     }
 
     static Judgement access(ClusterStatus status, long nowMs) {

@@ -6,6 +6,7 @@ import io.quorate.common.status.MemberHealth;
 import io.quorate.common.status.MemberRole;
 import io.quorate.common.status.MemberState;
 import io.quorate.common.status.MemberView;
+import io.quorate.common.status.ProblemList;
 import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberStatus;
@@ -16,7 +17,7 @@ final class StateChecks {
     private StateChecks() {}
 
     static Judgement role(ClusterStatus status, MemberStatus member) {
-        Judgement state = state(status, member);
+        Judgement state = withUnfitness(state(status, member), status, member);
         return status.getProblemsList().stream()
                 .filter(problem ->
                         problem.getNode().equals(MemberView.of(member).name())
@@ -25,6 +26,17 @@ final class StateChecks {
                 .map(problem -> Judgement.warning(state.text() + "; " + problem.getWhat())
                         .atLeast(state.verdict()))
                 .orElse(state);
+    }
+
+    /** Adds the node's worst defect. It is critical on the primary. */
+    static Judgement withUnfitness(Judgement other, ClusterStatus status, MemberStatus member) {
+        Verdict verdict = member.getUnfit() ? Verdict.WARNING : Verdict.CRITICAL;
+        return ProblemList.unfitnessOf(status, member).stream()
+                .findFirst()
+                .map(problem -> Judgement.warning(other.text() + "; " + problem.getWhat() + "; " + problem.getRemedy())
+                        .atLeast(verdict)
+                        .atLeast(other.verdict()))
+                .orElse(other);
     }
 
     private static Judgement state(ClusterStatus status, MemberStatus member) {

@@ -19,7 +19,7 @@ public enum ExitCode {
     /** The request was sent but no response arrived, so it may have taken effect or may still take effect. */
     OUTCOME_UNKNOWN(4, "timeout or lost connection; the outcome is unknown"),
     /** A majority responded, but the cluster is degraded. Only commands that inspect the cluster use this code. */
-    DEGRADED(5, "status: no primary, or a node is unreachable or not streaming; check: a check is not OK"),
+    DEGRADED(5, "status: no primary, or a node is unreachable, unfit or not streaming; check: a check is not OK"),
     /** The {@code wait} command timed out before its condition was met. */
     NOT_REACHED(6, "wait: the condition was not met in time");
 

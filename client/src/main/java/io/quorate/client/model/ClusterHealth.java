@@ -3,6 +3,7 @@ package io.quorate.client.model;
 import io.quorate.common.status.MemberHealth;
 import io.quorate.common.status.MemberRole;
 import io.quorate.common.status.MemberView;
+import io.quorate.common.status.ProblemList;
 import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.StatusSource;
@@ -12,7 +13,8 @@ import java.util.List;
 public enum ClusterHealth {
     /**
      * A majority has confirmed that one running primary holds the lease and accepts writes, that every standby is
-     * streaming and replaying, and that every node is reachable. A standby cluster follows the primary of its source instead.
+     * streaming and replaying, and that every node is reachable and none is less fit than another.
+     * A standby cluster follows the primary of its source instead.
      */
     HEALTHY,
     /** A majority has confirmed the status, but the cluster is not healthy. */
@@ -30,7 +32,8 @@ public enum ClusterHealth {
                 && SourceStatus.fault(status).isEmpty()
                 && members.stream().allMatch(MemberView::isHealthy)
                 && status.getMembersList().stream()
-                        .allMatch(member -> MemberHealth.of(member).fault().isEmpty());
+                        .allMatch(member -> MemberHealth.of(member).fault().isEmpty()
+                                && ProblemList.unfitnessOf(status, member).isEmpty());
         return isHealthy ? HEALTHY : DEGRADED;
     }
 

@@ -88,6 +88,9 @@ public final class UnmetConditions {
                         standbysBehind(),
                         withProblem(ProblemCode.RAFT_LOG_BEHIND)
                                 .map(node -> node + " has not caught up with the Raft log"),
+                        status.getMembersList().stream()
+                                .flatMap(member -> ProblemList.unfitnessOf(status, member).stream())
+                                .map(problem -> problem.getNode() + ": " + problem.getWhat()),
                         standbyFaults(Optional.empty()))
                 .flatMap(texts -> texts);
     }
@@ -116,6 +119,7 @@ public final class UnmetConditions {
 
     private static boolean isElectable(MemberStatus member) {
         return member.getMember().getPriority() > 0
+                && !member.getUnfit()
                 && member.getStatus().getReplayDelay().isEmpty()
                 && member.getStatus().getNotElectable().isEmpty();
     }

@@ -49,6 +49,12 @@ public final class SwitchoverCommand implements Callable<Integer> {
     @Option(names = "--to-site", paramLabel = "SITE", description = "Promote the best standby of this site.")
     private @Nullable String site;
 
+    @Option(
+            names = "--accept-unfit",
+            description =
+                    "Switch over although the node of --to cannot serve all its data, as in a planned system upgrade that changes a collation.")
+    private boolean acceptsUnfit;
+
     @Mixin
     private final SlotLossOption slotLoss = new SlotLossOption();
 
@@ -69,6 +75,10 @@ public final class SwitchoverCommand implements Callable<Integer> {
                     spec.commandLine(),
                     "--to-site requires the name of a site, and cannot be combined with --to or --at");
         }
+        if (acceptsUnfit && (target.isEmpty() || at.isGiven())) {
+            throw new ParameterException(
+                    spec.commandLine(), "--accept-unfit requires --to, and cannot be combined with --at");
+        }
         if (at.isGiven()) {
             slotLoss.rejectForSchedule(spec.commandLine());
             ScheduledTask task = ScheduledTask.newBuilder()
@@ -82,6 +92,7 @@ public final class SwitchoverCommand implements Callable<Integer> {
                 .setToSite(site == null ? "" : site)
                 .setDryRun(steps.isDryRun())
                 .setAcceptSlotLoss(slotLoss.isGiven())
+                .setAcceptUnfit(acceptsUnfit)
                 .setRequestedBy(Requester.name())
                 .build();
         try (ClusterClient client = invocation.connect()) {

@@ -38,7 +38,8 @@ import picocli.CommandLine.Spec;
         description = {
             "Restart PostgreSQL on one node, or on all nodes in turn. Standbys go first, each after the previous one is streaming again.",
             "The primary goes last, with a switchover to a standby. The command stops if a node does not come back.",
-            "If max_connections or a similar parameter was lowered, the primary is restarted first, without a switchover."
+            "If max_connections or a similar parameter was lowered, the primary is restarted first, without a switchover.",
+            "It is also restarted without a switchover if every standby is unfit."
         },
         footer = {"  clusterctl restart n2", "  clusterctl restart --pending", "  clusterctl restart --pending --at +8h"
         })

@@ -6,6 +6,8 @@ import io.quorate.client.Statuses;
 import io.quorate.client.model.AwaitedState;
 import io.quorate.client.model.ClusterHealth;
 import io.quorate.client.model.UnmetConditions;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.status.ProblemList;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.HealthEffect;
 import io.quorate.proto.v1.HealthFinding;
@@ -56,6 +58,26 @@ class ServerHealthChecksTest {
 
         assertThat(ClusterChecks.primary(status.build()).verdict()).isEqualTo(Verdict.UNKNOWN);
         assertThat(missing("primary", status.build())).containsExactly("on n1, PostgreSQL has not been checked yet");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, false, CRITICAL, DEGRADED", "1, true, WARNING, DEGRADED", "1, false, OK, HEALTHY"})
+    void a_defect_counts_on_the_primary_and_on_a_standby_that_is_less_fit(
+            int member, boolean isUnfit, Verdict verdict, ClusterHealth health) {
+        ClusterStatus.Builder builder = Statuses.healthy();
+        String node =
+                builder.getMembersBuilder(member).setUnfit(isUnfit).getMember().getName();
+        ClusterStatus status = builder.addProblems(
+                        ProblemList.problem(node, ProblemCode.UNFIT_LIBRARY, "ip4r is missing"))
+                .build();
+        Finding.Judgement judgement =
+                member == 0 ? ClusterChecks.primary(status) : StateChecks.role(status, status.getMembers(member));
+
+        assertThat(judgement.verdict()).isEqualTo(verdict);
+        assertThat(judgement.text().contains("ip4r is missing; install")).isEqualTo(verdict != Verdict.OK);
+        assertThat(ClusterHealth.of(status)).isEqualTo(health);
+        assertThat(missing("healthy", status).isEmpty()).isEqualTo(health == ClusterHealth.HEALTHY);
+        assertThat(missing("streaming", status)).isEmpty();
     }
 
     @Test

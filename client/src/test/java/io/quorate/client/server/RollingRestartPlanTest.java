@@ -48,6 +48,23 @@ class RollingRestartPlanTest {
     }
 
     @Test
+    void the_primary_restarts_in_place_if_every_standby_is_unfit() {
+        ClusterStatus.Builder unfit = status.toBuilder();
+        PendingSettings none = new PendingSettings(Map.of());
+        unfit.getMembersBuilderList()
+                .forEach(member -> member.getMemberBuilder().setPriority(50));
+        unfit.getMembersBuilder(1).setUnfit(true);
+        assertThat(RollingRestartPlan.of(unfit.build(), node -> true, false, none)
+                        .isInPlace())
+                .isFalse();
+
+        unfit.getMembersBuilder(2).setUnfit(true);
+        RollingRestartPlan plan = RollingRestartPlan.of(unfit.build(), node -> true, false, none);
+        assertThat(plan.isInPlace()).isTrue();
+        assertThat(plan.nodes()).containsExactly("n2", "n3", "n1");
+    }
+
+    @Test
     void a_parameter_lowered_only_on_a_standby_is_not_a_pending_restart() {
         PendingSettings pending = new PendingSettings(Map.of("n1", List.of(), "n2", List.of(LOWERED)));
 

@@ -137,6 +137,26 @@ class AlertsIT {
                         "_x6 1+0x4"));
     }
 
+    @ParameterizedTest
+    @CsvSource({"QuorateStandbyUnfit, warning", "QuoratePrimaryUnfit, critical"})
+    void an_unfit_node_raises_an_alert_but_a_shared_defect_does_not(String alert, String severity) throws IOException {
+        String labels = "{cluster=\"demo\",node=\"n1\"";
+        expectSoFar(60 * 5);
+        expect(60 * 7, FIRING, alert);
+
+        runPromtool(
+                "1m",
+                Map.of(
+                        "quorate_is_primary" + labels + "}",
+                        "1+0x10",
+                        "quorate_problem" + labels
+                                + ",code=\"unfit_collation\",scope=\"cluster\",severity=\"warning\"}",
+                        "1+0x10",
+                        "quorate_problem" + labels + ",code=\"unfit_library\",scope=\"node\",severity=\"" + severity
+                                + "\"}",
+                        "_x6 1+0x4"));
+    }
+
     @Test
     void a_slot_that_stays_at_risk_raises_an_alert() throws IOException {
         String labels = "{cluster=\"demo\",node=\"n1\"";

@@ -34,6 +34,16 @@ public final class ProblemList {
         return all(status).stream().filter(problem -> !problem.getNote()).toList();
     }
 
+    /** Returns the reasons why the node cannot serve data that another node can. A defect that all nodes share is not among them. */
+    public static List<Problem> unfitnessOf(ClusterStatus status, MemberStatus member) {
+        String node = member.getMember().getName();
+        boolean counts = member.getUnfit() || node.equals(status.getPrimary());
+        return status.getProblemsList().stream()
+                .filter(problem -> counts && problem.getNode().equals(node))
+                .filter(problem -> ProblemCode.of(problem.getCode()).isUnfitness())
+                .toList();
+    }
+
     /** Returns the notes, which are informational and harmless. */
     public static List<Problem> notesOf(ClusterStatus status) {
         return all(status).stream().filter(Problem::getNote).toList();

@@ -1,7 +1,9 @@
 package io.quorate.common.status;
 
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.Member;
 import io.quorate.proto.v1.MemberKind;
+import io.quorate.proto.v1.MemberStatus;
 import io.quorate.proto.v1.PauseState;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,7 +33,7 @@ public record RollingRestartPlan(
      * Plans the restart of the chosen nodes.
      *
      * @param wantsInPlace true to restart the primary without a switchover; otherwise that is done only if there is no
-     *     standby, or if a parameter of the primary is lowered
+     *     fit standby, or if a parameter of the primary is lowered
      */
     public static RollingRestartPlan of(
             ClusterStatus status, Predicate<String> isChosen, boolean wantsInPlace, PendingSettings pending) {
@@ -45,8 +47,9 @@ public record RollingRestartPlan(
         Optional<String> primary = all.stream().filter(isChosen.and(isPrimary)).findFirst();
         Set<String> lowered = primary.map(pending::lowered).orElse(Set.of());
         if (lowered.isEmpty()) {
+            boolean hasNoSuccessor = all.size() == 1 || hasOnlyUnfitStandbys(status);
             return new RollingRestartPlan(
-                    standbys, primary, wantsInPlace || isHolderDown || all.size() == 1, List.of(), lowered);
+                    standbys, primary, wantsInPlace || isHolderDown || hasNoSuccessor, List.of(), lowered);
         }
         List<String> before =
                 standbys.stream().filter(pending::hasIndependentChanges).toList();
@@ -54,6 +57,23 @@ public record RollingRestartPlan(
                 .filter(node -> !before.contains(node) || pending.isLoweredWith(node, lowered))
                 .toList();
         return new RollingRestartPlan(before, primary, true, after, lowered);
+    }
+
+    private static boolean hasOnlyUnfitStandbys(ClusterStatus status) {
+        List<MemberStatus> successors = status.getMembersList().stream()
+                .filter(member -> isMeantToTakeOver(member))
+                .filter(member -> !member.getMember().getName().equals(status.getPrimary()))
+                .toList();
+        return !successors.isEmpty() && successors.stream().allMatch(MemberStatus::getUnfit);
+    }
+
+    private static boolean isMeantToTakeOver(MemberStatus status) {
+        Member member = status.getMember();
+        boolean isVotingDataNode = member.getKind() == MemberKind.MEMBER_KIND_DATA && !member.getNonVoting();
+        boolean isExcluded = member.getPriority() == 0 || member.getMaintenanceAsked();
+        return isVotingDataNode
+                && !isExcluded
+                && status.getStatus().getReplayDelay().isEmpty();
     }
 
     /** Returns the names of the data nodes that are not in maintenance, so that their agents manage PostgreSQL. */

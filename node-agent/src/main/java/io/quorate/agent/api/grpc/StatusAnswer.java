@@ -1,5 +1,6 @@
 package io.quorate.agent.api.grpc;
 
+import io.quorate.agent.core.decision.Unfitness;
 import io.quorate.agent.core.decision.Wording;
 import io.quorate.agent.core.decision.operator.AnswerSource;
 import io.quorate.agent.core.decision.operator.ClusterOperations;
@@ -217,6 +218,7 @@ public final class StatusAnswer {
                 .setMember(MemberCodec.toProto(member))
                 .setReachable(view.isReachable(member.id()))
                 .setLeftAsynchronous(SiteProblems.isLeftAsynchronous(view, member))
+                .setUnfit(Unfitness.in(view).isLessFit(member.id()))
                 .setInMaintenance(isInMaintenance(view, member.id()));
         view.seen(member.id())
                 .ifPresent(seen -> message.setStatus(NodeStatusCodec.encode(seen.status()).toBuilder()

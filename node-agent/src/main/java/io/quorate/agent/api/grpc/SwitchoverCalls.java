@@ -75,6 +75,9 @@ final class SwitchoverCalls implements AutoCloseable {
                         throw Refusals.invalid("invalid value \"" + site
                                 + "\" for --to-site: expected one of the sites " + sites + ", without --to");
                     }
+                    if (request.getAcceptUnfit() && site.isEmpty()) {
+                        return OperationConflicts.checkSwitchoverToUnfit(view, target);
+                    }
                     return site.isEmpty()
                             ? OperationConflicts.checkSwitchover(view, target)
                             : SwitchoverPreflight.checkSite(view, site);

@@ -27,7 +27,7 @@ final class HealthChecks {
                     "/standby-leader",
                     "/standby_leader"),
             HealthCheck.of(
-                    "This node is a standby that accepts read-only connections, and load_balance is not false.",
+                    "This node is a standby that accepts read-only connections and has all its volumes, and load_balance is not false.",
                     HealthChecks::isReplica,
                     "/replica"),
             HealthCheck.of(
@@ -135,6 +135,7 @@ final class HealthChecks {
         }
         long maxLag = query.maxLag().orElse(snapshot.state().settings().maxLagOnFailoverBytes());
         return snapshot.isStandby()
+                && !snapshot.cannotServeReads()
                 && snapshot.isStreaming()
                 && isWithin(maxLag, lag(snapshot, query.countsReceived()));
     }

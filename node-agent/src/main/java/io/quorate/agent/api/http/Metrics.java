@@ -26,9 +26,7 @@ import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.SyncReplication;
 import io.quorate.consensus.model.Timeline;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
@@ -172,9 +170,7 @@ final class Metrics {
     }
 
     private void problems() {
-        Map<NodeId, SeenStatus> statuses = new HashMap<>(snapshot.others());
-        snapshot.own().ifPresent(own -> statuses.put(snapshot.node(), own));
-        ClusterView view = new ClusterView(snapshot.state(), statuses, SeenStatus.FRESH);
+        ClusterView view = snapshot.view();
         gauges.addFlags(
                 ActiveProblem.all(view, source(view)).stream()
                         .map(problem -> labels.merge(Labels.of(

@@ -1,5 +1,7 @@
 package io.quorate.agent.api.http;
 
+import io.quorate.agent.core.decision.Unfitness;
+import io.quorate.agent.core.observation.ClusterView;
 import io.quorate.agent.core.observation.LeaseView;
 import io.quorate.agent.core.observation.NodeRole;
 import io.quorate.agent.core.observation.NodeState;
@@ -12,6 +14,7 @@ import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.SyncReplication;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
@@ -124,7 +127,19 @@ public record NodeSnapshot(
 
     /** Returns true if this node is a standby to which load balancers may send clients. */
     boolean isLoadBalancedStandby() {
-        return isLoadBalanced && isStandby();
+        return isLoadBalanced && isStandby() && !cannotServeReads();
+    }
+
+    /** Returns true if this node accepts no session or lacks a volume, while the primary does not have that defect. */
+    boolean cannotServeReads() {
+        return Unfitness.in(view()).beyondPrimary(node()).stream()
+                .anyMatch(defect -> defect.kind().stopsReads());
+    }
+
+    ClusterView view() {
+        Map<NodeId, SeenStatus> statuses = new HashMap<>(others);
+        own.ifPresent(status -> statuses.put(node(), status));
+        return new ClusterView(state, statuses, SeenStatus.FRESH);
     }
 
     boolean isStreaming() {

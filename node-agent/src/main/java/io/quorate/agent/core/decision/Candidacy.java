@@ -33,9 +33,10 @@ import java.util.stream.Collectors;
  * ({@link PromiseSource}).
  *
  * @param state the cluster state without a lease
- * @param candidates the promises of the nodes that can be elected, best first. Nodes with priority 0 come last, after unreachable nodes that the sync record does not need. Each
- *     group is ordered by most advanced WAL, then by having been primary when the cluster was stopped, then by
- *     having no blocked port, then by having no known damage, then by the number of usable copies of replication slots, then by having replayed that WAL, then by site, then by priority, then by name
+ * @param candidates the promises of the nodes that can be elected, best first. Nodes with priority 0 come last, after unreachable
+ *     and unfit nodes that the sync record does not need. Each group is ordered by most advanced WAL, then by having been primary when the cluster was stopped, then by
+ *     having no blocked port, then by being as fit as the primary,
+ *     then by having no known damage, then by the number of usable copies of replication slots, then by having replayed that WAL, then by site, then by priority, then by name
  * @param promises all promises, including those of nodes that are not candidates
  * @param obstacles at least one reason for every data member that is not a candidate
  * @param affectedByLostWal the nodes that report a {@link LostWal#obstacle}; they are ignored when a candidate's lag is computed
@@ -65,6 +66,7 @@ public record Candidacy(
     public static Candidacy of(ClusterView view) {
         return of(
                 withoutLease(view),
+                Unfitness.in(view),
                 view.state().lease().isEmpty() ? new ActualPromises(view.state()) : new PredictedPromises(view));
     }
 
@@ -76,7 +78,10 @@ public record Candidacy(
         ClusterView vacant = PredictedPromises.afterHolderFailure(view);
         Map<NodeId, SeenStatus> remaining = new TreeMap<>(vacant.statuses());
         remaining.keySet().removeAll(lost);
-        return of(new ClusterView(vacant.state(), remaining, view.reachableWithin()), new PredictedPromises(view));
+        return of(
+                new ClusterView(vacant.state(), remaining, view.reachableWithin()),
+                Unfitness.in(view),
+                new PredictedPromises(view));
     }
 
     /**
@@ -84,7 +89,7 @@ public record Candidacy(
      * excluded.
      */
     static Candidacy duringSuspicion(ClusterView view) {
-        return of(withoutLease(view), new ActualPromises(view.state()));
+        return of(withoutLease(view), Unfitness.in(view), new ActualPromises(view.state()));
     }
 
     /**
@@ -95,7 +100,7 @@ public record Candidacy(
         return view.state().lease().isEmpty() ? view : PredictedPromises.afterHolderFailure(view);
     }
 
-    private static Candidacy of(ClusterView vacant, PromiseSource source) {
+    private static Candidacy of(ClusterView vacant, Unfitness unfitness, PromiseSource source) {
         List<Promise> candidates = new ArrayList<>();
         List<Promise> promises = new ArrayList<>();
         Map<NodeId, List<Obstacle>> refusals = new TreeMap<>();
@@ -113,7 +118,7 @@ public record Candidacy(
                 refusals.put(member.id(), obstacles);
             }
         }
-        candidates.sort(order(vacant));
+        candidates.sort(order(vacant, unfitness));
         Set<NodeId> affected = refusals.keySet().stream()
                 .filter(node -> vacant.fresh(node)
                         .flatMap(NodeStatus::notElectable)
@@ -130,7 +135,7 @@ public record Candidacy(
         return new Candidacy(vacant.state(), candidates, promises, refusals, affected, unranked, source.introduction());
     }
 
-    private static Comparator<Promise> order(ClusterView vacant) {
+    private static Comparator<Promise> order(ClusterView vacant, Unfitness unfitness) {
         ClusterState state = vacant.state();
         WalHistory history = state.walHistory();
         Optional<NodeId> stopped =
@@ -139,9 +144,12 @@ public record Candidacy(
         Comparator<Promise> byPriority = Comparator.comparingInt(candidate -> priority(state, candidate.node()));
         return Comparator.comparing((Promise candidate) -> priority(state, candidate.node()) == 0)
                 .thenComparing(candidate -> isBlockedAndNotNeeded(vacant, candidate.node()))
+                .thenComparing(
+                        candidate -> unfitness.isLessFit(candidate.node()) && isNotNeeded(state, candidate.node()))
                 .thenComparing(byPosition)
                 .thenComparing(candidate -> !stopped.equals(Optional.of(candidate.node())))
                 .thenComparing(candidate -> PortEvidence.seemsBlocked(vacant, candidate.node()))
+                .thenComparing(candidate -> unfitness.isLessFit(candidate.node()))
                 .thenComparing(candidate -> vacant.isDamaged(candidate.node()))
                 .thenComparingInt(candidate -> -usableSlots(vacant, candidate.node()))
                 .thenComparing(candidate -> hasMuchToReplay(vacant, candidate.node()))
@@ -150,13 +158,16 @@ public record Candidacy(
                 .thenComparing(Promise::node);
     }
 
-    /** Returns true if clients could not reach the node, and the other synchronous standbys have every acknowledged write. */
     private static boolean isBlockedAndNotNeeded(ClusterView vacant, NodeId node) {
-        ClusterState state = vacant.state();
         boolean isBlocked = PortEvidence.seemsBlocked(vacant, node) || PortEvidence.hasJustGivenWay(vacant, node);
+        return isBlocked && isNotNeeded(vacant.state(), node);
+    }
+
+    /** Returns true if the other synchronous standbys have every acknowledged write, so that an election can pass the node over. */
+    public static boolean isNotNeeded(ClusterState state, NodeId node) {
         boolean standbysHaveEveryWrite = !state.activeSettings().isAsync()
                 && state.sync().filter(record -> !record.isAlone()).isPresent();
-        return isBlocked && standbysHaveEveryWrite && !state.isReliedOn(node);
+        return standbysHaveEveryWrite && !state.isReliedOn(node);
     }
 
     /** Returns 0 for a node in the preferred site, 1 for a node in the site of the last primary, and 2 otherwise. */

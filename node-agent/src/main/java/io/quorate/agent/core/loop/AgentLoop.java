@@ -10,7 +10,9 @@ import io.quorate.agent.core.decision.sync.SyncWork;
 import io.quorate.agent.core.fencing.OwnEpoch;
 import io.quorate.agent.core.loop.eager.SuspicionMonitor;
 import io.quorate.agent.core.observation.CrashPolicy;
+import io.quorate.agent.core.observation.Fitness;
 import io.quorate.agent.core.observation.GuardView;
+import io.quorate.agent.core.observation.HealthReport;
 import io.quorate.agent.core.observation.LeaseView;
 import io.quorate.agent.core.observation.NodeView;
 import io.quorate.agent.core.observation.ServerObservation;
@@ -102,7 +104,13 @@ public final class AgentLoop implements AutoCloseable {
         memory = new LoopMemory(parts.nanoTime(), parts.runningTime(), parts.crashPolicy());
         ownStatus = new StatusPublisher(parts, memory);
         requests = new ServerRequests(memory, parts.nanoTime());
-        sync = new SynchronousStandbys(parts.self(), parts.runningTime());
+        sync = new SynchronousStandbys(
+                parts.self(),
+                parts.runningTime(),
+                () -> parts.statuses()
+                        .reportedHealth()
+                        .map(HealthReport::fitness)
+                        .orElse(Fitness.UNKNOWN));
         renewals = new Renewals(
                 parts.proposals(), parts.clock(), parts.guard(), parts.margin(), this::post, parts.nanoTime());
         peerRestarts = new PeerRestarts(parts.self(), parts.nanoTime());

@@ -1,11 +1,13 @@
 package io.quorate.agent.core.loop;
 
+import io.quorate.agent.core.decision.Unfitness;
 import io.quorate.agent.core.decision.sync.ObservedStandby;
 import io.quorate.agent.core.decision.sync.StandbySelection;
 import io.quorate.agent.core.decision.sync.SyncPlan;
 import io.quorate.agent.core.decision.sync.SyncStep;
 import io.quorate.agent.core.decision.sync.SyncView;
 import io.quorate.agent.core.decision.sync.SyncWork;
+import io.quorate.agent.core.observation.Fitness;
 import io.quorate.agent.core.observation.NodeView;
 import io.quorate.agent.core.observation.PortReport;
 import io.quorate.agent.core.observation.SeenStatus;
@@ -32,6 +34,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Tracks a primary's standbys: how long each has been connected, which synchronous set is verified to be in effect in
@@ -51,6 +54,7 @@ final class SynchronousStandbys {
     private final NodeId self;
     private final Stopwatch sinceSlow;
     private final LongSupplier nanoTime;
+    private final Supplier<Fitness> ownFitness;
     private Optional<SyncRun> current = Optional.empty();
     private Optional<VerifiedSyncSet> promoted = Optional.empty();
     /**
@@ -61,7 +65,8 @@ final class SynchronousStandbys {
 
     private Optional<ClusterCommand> unsettled = Optional.empty();
 
-    SynchronousStandbys(NodeId self, LongSupplier nanoTime) {
+    SynchronousStandbys(NodeId self, LongSupplier nanoTime, Supplier<Fitness> ownFitness) {
+        this.ownFitness = ownFitness;
         this.self = self;
         this.sinceSlow = new Stopwatch(nanoTime);
         this.nanoTime = nanoTime;
@@ -360,6 +365,7 @@ final class SynchronousStandbys {
                 .map(node ->
                         run.tracks().notProgressingFor(node).plus(run.tracks().notConnectedFor(node)))
                 .anyMatch(time -> time.compareTo(StandbySelection.MAX_DISCONNECTED_TIME) >= 0);
+        Unfitness unfitness = Unfitness.in(statuses.state(), statuses.others()).with(self, ownFitness.get());
         List<ObservedStandby> standbys = new ArrayList<>();
         for (NodeId node : statuses.all()) {
             // A standby whose agent is silent keeps its recorded incarnation. Its WAL sender shows whether it is
@@ -379,6 +385,7 @@ final class SynchronousStandbys {
                     isInUse,
                     statuses.isLeaving(node) || mayCascadeNow,
                     unableToPromise.compareTo(MAX_SILENCE) < 0,
+                    unfitness.isLessFit(node),
                     confirmed.contains(node),
                     run.tracks().notConnectedFor(node),
                     run.tracks().notProgressingFor(node),

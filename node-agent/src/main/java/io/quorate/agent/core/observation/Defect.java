@@ -1,6 +1,7 @@
 package io.quorate.agent.core.observation;
 
 import io.quorate.common.Remark;
+import java.util.Comparator;
 
 /**
  * One reason why a node cannot serve all of its data. The texts may quote user input, so control characters are replaced.
@@ -11,6 +12,9 @@ import io.quorate.common.Remark;
  * @param repair what the operator does about it, as an imperative clause
  */
 public record Defect(Kind kind, String subject, String database, String cause, String repair) {
+
+    public static final Comparator<Defect> WORST_FIRST =
+            Comparator.comparing(Defect::kind).thenComparing(Defect::subject);
 
     /** The kinds of defect, worst first. */
     public enum Kind {

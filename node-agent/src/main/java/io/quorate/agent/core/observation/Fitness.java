@@ -1,6 +1,5 @@
 package io.quorate.agent.core.observation;
 
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -34,7 +33,7 @@ public record Fitness(
     public Fitness {
         defects = defects.stream()
                 .distinct()
-                .sorted(Comparator.comparing(Defect::kind).thenComparing(Defect::subject))
+                .sorted(Defect.WORST_FIRST)
                 .limit(MAX_DEFECTS)
                 .toList();
         refuted = Set.copyOf(refuted);

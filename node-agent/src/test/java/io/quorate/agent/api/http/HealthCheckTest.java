@@ -3,6 +3,8 @@ package io.quorate.agent.api.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.core.decision.operator.TestCluster;
+import io.quorate.agent.core.observation.Defect;
+import io.quorate.agent.core.observation.Fitness;
 import io.quorate.agent.core.observation.NodeState;
 import io.quorate.agent.network.peer.StatusBuilder;
 import io.quorate.consensus.model.ClusterState;
@@ -14,6 +16,7 @@ import io.quorate.consensus.model.WalPosition;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.aggregator.ArgumentsAccessor;
@@ -238,6 +241,22 @@ class HealthCheckTest {
                 .containsPattern("quorate_standby_cluster.* 1.0");
         assertThat(passingPaths(snapshot.silent(ClusterStates.NODE_A))).contains("/standby-leader");
         assertThat(passingPaths(snapshot.noLeader())).doesNotContain("/standby-leader", "/readiness");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SESSIONS, false, 503", "VOLUME, false, 503", "VOLUME, true, 200", "LIBRARY, false, 200"})
+    void a_standby_fails_its_check_only_if_it_serves_no_reads_unlike_the_primary(
+            Defect.Kind kind, boolean isShared, int code) {
+        Defect defect = new Defect(kind, "subject", "", "cause", "repair");
+        Fitness unfit = Fitness.UNKNOWN.and(List.of(defect));
+        Fitness refutes = new Fitness(true, List.of(), Set.of(defect.key()), Map.of());
+        NodeSnapshotBuilder snapshot = NodeSnapshotBuilder.standby()
+                .reports(standby().health(unfit))
+                .reports(NodeSnapshotBuilder.primaryStatus().health(isShared ? unfit : refutes));
+
+        assertThat(codeOf("/replica", snapshot)).isEqualTo(code);
+        assertThat(codeOf("/readiness", snapshot)).isEqualTo(code);
+        assertThat(Metrics.of(snapshot.build()).contains("code=\"unfit_")).isNotEqualTo(isShared);
     }
 
     private static StatusBuilder standby() {

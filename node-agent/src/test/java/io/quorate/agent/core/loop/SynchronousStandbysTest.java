@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.core.decision.sync.SyncStep;
 import io.quorate.agent.core.decision.sync.SyncWork;
+import io.quorate.agent.core.observation.Fitness;
 import io.quorate.agent.core.observation.GuardView;
 import io.quorate.agent.core.observation.LeaseView;
 import io.quorate.agent.core.observation.NodeStatus;
@@ -38,7 +39,8 @@ import org.junit.jupiter.api.Test;
 
 class SynchronousStandbysTest {
     private final AtomicLong now = new AtomicLong();
-    private final SynchronousStandbys coordinator = new SynchronousStandbys(ClusterStates.NODE_A, now::get);
+    private final SynchronousStandbys coordinator =
+            new SynchronousStandbys(ClusterStates.NODE_A, now::get, () -> Fitness.UNKNOWN);
     private boolean isTimingConfirmed = true;
 
     /**

@@ -1,7 +1,12 @@
 package io.quorate.agent.network.peer;
 
+import io.quorate.agent.core.observation.BackupReport;
 import io.quorate.agent.core.observation.DataDirectory;
 import io.quorate.agent.core.observation.ElectionPromise;
+import io.quorate.agent.core.observation.Fitness;
+import io.quorate.agent.core.observation.HealthCondition;
+import io.quorate.agent.core.observation.HealthIssue;
+import io.quorate.agent.core.observation.HealthReport;
 import io.quorate.agent.core.observation.LeaseReport;
 import io.quorate.agent.core.observation.LogFormats;
 import io.quorate.agent.core.observation.NodeRole;
@@ -21,6 +26,7 @@ import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Builds node statuses for tests. By default the status describes a healthy node. */
 public final class StatusBuilder {
@@ -249,6 +255,21 @@ public final class StatusBuilder {
     public StatusBuilder remarks(Remarks text) {
         remarks = text;
         return this;
+    }
+
+    public StatusBuilder health(Fitness fitness, HealthCondition... conditions) {
+        List<HealthIssue> issues =
+                Stream.of(conditions).map(each -> each.issue("detail")).toList();
+        HealthReport report = new HealthReport(true, issues, Optional.empty(), Optional.empty()).withFitness(fitness);
+        return remarks(new Remarks(
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                false,
+                BackupReport.NONE,
+                Optional.of(report),
+                Optional.empty(),
+                Optional.empty()));
     }
 
     public StatusBuilder ofEarlierAgent() {

@@ -30,14 +30,25 @@ record PageProblem(Problem problem, String what) {
         return ProblemList.all(model.status()).stream()
                 .filter(problem ->
                         !problem.getNode().isEmpty() || !isInHeadline(ProblemCode.of(problem.getCode()), model))
-                .map(problem -> new PageProblem(problem, publicText(problem, redactor)))
+                .map(problem -> new PageProblem(withPublicHint(problem), publicText(problem, redactor)))
                 .toList();
     }
 
-    /** Omits the names of pools, which their controllers choose and which identify the applications' hosts. */
+    /** Replaces the repair of a defect, which names databases and files. */
+    private static Problem withPublicHint(Problem problem) {
+        ProblemCode code = ProblemCode.of(problem.getCode());
+        String where = problem.getNode().isEmpty() ? "each node" : problem.getNode();
+        return code.isUnfitness()
+                ? problem.toBuilder().setRemedy(code.hint(where).text()).build()
+                : problem;
+    }
+
+    /** Omits the names of databases and files, and those of pools, which identify the applications' hosts. */
     private static String publicText(Problem problem, UnaryOperator<String> redactor) {
         ProblemCode code = ProblemCode.of(problem.getCode());
-        return code == ProblemCode.POOL_CANNOT_REACH_PRIMARY ? code.summary() : redactor.apply(problem.getWhat());
+        return code == ProblemCode.POOL_CANNOT_REACH_PRIMARY || code.isUnfitness()
+                ? code.summary()
+                : redactor.apply(problem.getWhat());
     }
 
     /** Returns true for what the headline of a node that has no contact with a majority already reports. */

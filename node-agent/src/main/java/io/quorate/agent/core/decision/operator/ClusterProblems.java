@@ -48,6 +48,7 @@ final class ClusterProblems {
             ClusterProblems::switchoverPending,
             ScheduleProblems::find,
             ClusterProblems::noStandbyCouldTakeOver,
+            (view, source) -> FitnessProblems.find(view),
             (view, source) -> SlotProtection.problems(view),
             (view, source) -> SiteProblems.find(view),
             (view, source) -> DegradedProblems.find(view),

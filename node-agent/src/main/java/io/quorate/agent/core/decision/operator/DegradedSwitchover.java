@@ -64,7 +64,7 @@ public final class DegradedSwitchover {
                                 (Member member) -> view.state().layout().areRemote(primary, member.id()))
                         .thenComparing(SwitchoverPreflight.byRank(view)))
                 .map(Member::id)
-                .filter(node -> isFast(view, node) && DiskSwitchover.isFit(view, node))
+                .filter(node -> isFast(view, node) && DiskSwitchover.isSound(view, node))
                 .filter(node -> SwitchoverPreflight.check(view, Optional.of(node)) instanceof Preflight.Ready)
                 .findFirst();
     }

@@ -19,7 +19,7 @@ public final class DiskSwitchover {
 
     /**
      * Returns the switchover target. The result is empty unless this node is the primary, is out of disk space, and an
-     * operator's switchover to the target would be accepted.
+     * operator's switchover to the target would be accepted. An unfit standby is chosen only if no fit one qualifies.
      */
     public static Optional<NodeId> target(ClusterView view, NodeId self) {
         boolean isNeeded = view.primary().equals(Optional.of(self))
@@ -32,16 +32,16 @@ public final class DiskSwitchover {
                 .map(Member::id)
                 // Require a health report. An agent of an earlier version sends none, and its data volume may be just
                 // as full.
-                .filter(node -> isFit(view, node))
+                .filter(node -> isSound(view, node))
                 .filter(node -> SwitchoverPreflight.checkAutomatic(view, Optional.of(node)) instanceof Preflight.Ready)
                 .findFirst();
     }
 
-    static boolean isFit(ClusterView view, NodeId node) {
-        return health(view, node).filter(DiskSwitchover::isFit).isPresent();
+    static boolean isSound(ClusterView view, NodeId node) {
+        return health(view, node).filter(DiskSwitchover::isSound).isPresent();
     }
 
-    private static boolean isFit(HealthReport health) {
+    private static boolean isSound(HealthReport health) {
         return health.isCurrent()
                 && !health.has(HealthCondition.DATA_DAMAGED)
                 && !health.has(HealthCondition.VOLUME_FULL)

@@ -27,7 +27,7 @@ public final class Failback {
             return Optional.empty();
         }
         return Optional.of(ready.to())
-                .filter(node -> DiskSwitchover.isFit(view, node) && !Degradation.isLikely(view, node))
+                .filter(node -> DiskSwitchover.isSound(view, node) && !Degradation.isLikely(view, node))
                 .filter(node -> CatchUpTime.obstacle(view, node)
                         .or(() -> SlotProtection.obstacle(view, node))
                         .isEmpty());

@@ -2,6 +2,7 @@ package io.quorate.agent.core.decision.operator;
 
 import io.quorate.agent.core.decision.Candidacy;
 import io.quorate.agent.core.decision.Obstacle;
+import io.quorate.agent.core.decision.Unfitness;
 import io.quorate.agent.core.decision.Wording;
 import io.quorate.agent.core.decision.sync.SiteSelection;
 import io.quorate.agent.core.observation.ClusterView;
@@ -91,6 +92,9 @@ public record Loss(String site, Set<NodeId> nodes, Outcome outcome, boolean mayL
         if (needsMajority && !state.layout().hasMajority(node -> !lost.contains(node) && isWorkingVoter(view, node))) {
             return new Result(Outcome.NO_QUORUM, "writes stop, because no majority of the voters is left");
         }
+        if (!lost.contains(primary) && !Unfitness.in(view).avoidable(primary).isEmpty()) {
+            return new Result(Outcome.NEEDS_OPERATOR, primary + " stays the primary, but cannot serve all its data");
+        }
         if (!lost.contains(primary)) {
             return canCommit(state, primary, standbys)
                     ? new Result(Outcome.CONTINUES, "writes continue on " + primary)
@@ -120,26 +124,48 @@ public record Loss(String site, Set<NodeId> nodes, Outcome outcome, boolean mayL
                                     ? "none can be elected"
                                     : obstacle.get().message()));
         }
-        List<NodeId> winners = candidacy.candidates().stream()
-                .filter(candidate -> candidacy.dataLossObstacle(candidate).isEmpty())
-                .map(Promise::node)
+        Unfitness unfitness = Unfitness.in(view);
+        List<NodeId> winners = possibleWinners(candidacy, unfitness);
+        List<NodeId> unfit = winners.stream()
+                .filter(node -> !unfitness.avoidable(node).isEmpty())
                 .toList();
+        if (unfit.size() == winners.size()) {
+            return new Result(
+                    Outcome.NEEDS_OPERATOR, alternatives(unfit) + " takes over, but cannot serve all its data");
+        }
         long able = winners.stream()
                 .filter(winner -> canCommit(state, winner, standbys))
                 .count();
         if (able == 0) {
             return writesWait();
         }
+        if (!unfit.isEmpty()) {
+            return new Result(Outcome.UNCERTAIN, alternatives(unfit) + " may take over, but cannot serve all its data");
+        }
         // A synchronous standby that cannot be elected blocks the election if it turns out to have the most WAL.
         boolean isCovered = state.activeSettings().isAsync()
                 || Promises.coverAllAcknowledgedWrites(candidacy.state(), candidacy.candidates());
         return isCovered && able == winners.size()
-                ? new Result(
-                        Outcome.FAILS_OVER,
-                        winners.stream().map(NodeId::name).collect(Collectors.joining(" or ")) + " takes over")
+                ? new Result(Outcome.FAILS_OVER, alternatives(winners) + " takes over")
                 : new Result(
                         Outcome.UNCERTAIN,
                         "an operator may be needed, depending on which standby has received the most WAL");
+    }
+
+    /** Returns the candidates that can win, depending on which has the most WAL. */
+    private static List<NodeId> possibleWinners(Candidacy candidacy, Unfitness unfitness) {
+        List<NodeId> safe = candidacy.candidates().stream()
+                .filter(candidate -> candidacy.dataLossObstacle(candidate).isEmpty())
+                .map(Promise::node)
+                .toList();
+        List<NodeId> preferred = safe.stream()
+                .filter(node -> !(unfitness.isLessFit(node) && Candidacy.isNotNeeded(candidacy.state(), node)))
+                .toList();
+        return preferred.isEmpty() ? safe : preferred;
+    }
+
+    private static String alternatives(List<NodeId> nodes) {
+        return nodes.stream().map(NodeId::name).collect(Collectors.joining(" or "));
     }
 
     private static boolean canCommit(ClusterState state, NodeId primary, List<NodeId> standbys) {

@@ -69,7 +69,9 @@ public record NextPrimary(boolean wouldBeElected, List<String> reasons) {
         Optional<Promise> chosen = choice.chosen();
         boolean wouldBeElected = chosen.filter(best -> best.node().equals(node)).isPresent();
         if (wouldBeElected && obstacles.isEmpty()) {
-            return new NextPrimary(true, List.of(node + " would be elected" + why(view, candidacy, member)));
+            List<String> reasons = new ArrayList<>(List.of(node + " would be elected" + why(view, candidacy, member)));
+            FitnessProblems.ofTarget(view, node).ifPresent(reasons::add);
+            return new NextPrimary(true, reasons);
         }
         if (candidacy.manualFailover().isPresent() || !candidacy.candidates().isEmpty()) {
             choice.obstacle().map(Obstacle::message).ifPresent(obstacles::add);

@@ -126,7 +126,15 @@ public final class OperationConflicts {
 
     /** Checks a switchover that an operator has requested or scheduled, which concerns the primary and the target. */
     public static Preflight checkSwitchover(ClusterView view, Optional<NodeId> target) {
-        Preflight preflight = SwitchoverPreflight.check(view, target);
+        return withConflicts(view, target, SwitchoverPreflight.check(view, target));
+    }
+
+    /** Works like {@link #checkSwitchover} for an operator who accepts that the target is less fit than the primary. */
+    public static Preflight checkSwitchoverToUnfit(ClusterView view, Optional<NodeId> target) {
+        return withConflicts(view, target, SwitchoverPreflight.checkAcceptingUnfit(view, target));
+    }
+
+    private static Preflight withConflicts(ClusterView view, Optional<NodeId> target, Preflight preflight) {
         Optional<NodeId> to = preflight instanceof Preflight.Ready ready ? Optional.of(ready.to()) : target;
         List<String> refusals = refusals(
                 view,

@@ -3,6 +3,7 @@ package io.quorate.agent.core.decision.operator;
 import io.quorate.agent.core.decision.Candidacy;
 import io.quorate.agent.core.decision.Obstacle;
 import io.quorate.agent.core.decision.PortEvidence;
+import io.quorate.agent.core.decision.Unfitness;
 import io.quorate.agent.core.observation.ClusterView;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.model.Member;
@@ -23,6 +24,10 @@ record Preference(ClusterView view, Candidacy candidacy) {
         ClusterView vacant = Candidacy.withoutLease(view);
         if (PortEvidence.seemsBlocked(vacant, member.id()) && !PortEvidence.seemsBlocked(vacant, chosen)) {
             return chosen + " would be preferred: the PostgreSQL port of " + member.id() + " is unreachable";
+        }
+        Unfitness unfitness = Unfitness.in(view);
+        if (unfitness.isLessFit(member.id()) && !unfitness.isLessFit(chosen)) {
+            return chosen + " would be preferred: " + member.id() + " cannot serve all its data";
         }
         if (candidacy.state().walHistory().compare(best.position(), own.position()) > 0) {
             return chosen + " would be preferred: it has more WAL than " + member.id()

@@ -4,6 +4,7 @@ import io.quorate.agent.core.decision.Candidacy;
 import io.quorate.agent.core.decision.CatchUpTime;
 import io.quorate.agent.core.decision.Degradation;
 import io.quorate.agent.core.decision.LossLimit;
+import io.quorate.agent.core.decision.Unfitness;
 import io.quorate.agent.core.decision.Wording;
 import io.quorate.agent.core.observation.ClusterView;
 import io.quorate.agent.core.observation.NodeState;
@@ -59,25 +60,39 @@ public final class SwitchoverPreflight {
                     "the target can receive the remaining WAL within 3 s at its current rate, or lacks at most 16 MB",
                     SwitchoverPreflight::lag));
 
-    static final List<Conditions<?>> CONDITIONS = List.of(PRIMARY, TARGET);
+    private static final Conditions<Target> FIT_TARGET = TARGET.and(Condition.single(
+            "the target is as fit as the primary, unless the request has --accept-unfit, or the primary's node is stopped or its disk is full",
+            target -> FitnessProblems.ofTarget(target.view(), target.node())));
+
+    static final List<Conditions<?>> CONDITIONS = List.of(PRIMARY, FIT_TARGET);
 
     private SwitchoverPreflight() {}
 
     /**
      * Checks whether a switchover to the target is possible.
      *
-     * @param target a cluster member, or empty to choose a standby: one without known damage, then one that can catch up in time, then one with
+     * @param target a cluster member, or empty to choose a standby: one that is fit, then one without known damage,
+     *     then one that can catch up in time, then one with
      *     usable copies of the replication slots, then under strict durability one that all standbys can reach,
      *     then one that is not degraded, then by site, then by highest priority, then by least WAL to replay, then by name
      */
     public static Preflight check(ClusterView view, Optional<NodeId> target) {
+        return check(view, target, FIT_TARGET);
+    }
+
+    /** Works like {@link #check}, but also accepts a standby that is less fit than the primary. It is chosen only if no other can be. */
+    static Preflight checkAcceptingUnfit(ClusterView view, Optional<NodeId> target) {
+        return check(view, target, TARGET);
+    }
+
+    private static Preflight check(ClusterView view, Optional<NodeId> target, Conditions<Target> conditions) {
         List<String> refusals = PRIMARY.refusals(view);
         if (!refusals.isEmpty()) {
             return new Preflight.Refused(refusals);
         }
         return target.isPresent()
-                ? checkTarget(Target.of(view, target.get()))
-                : chooseBestTarget(view, member -> true, "the cluster has no standby");
+                ? checkTarget(Target.of(view, target.get()), conditions)
+                : chooseBestTarget(view, conditions, member -> true, "the cluster has no standby");
     }
 
     /** Checks a switchover to the best standby of a site, including its conflicts with other operations. */
@@ -90,6 +105,7 @@ public final class SwitchoverPreflight {
         Preflight best = refusals.isEmpty()
                 ? chooseBestTarget(
                         view,
+                        FIT_TARGET,
                         member -> layout.isInSite(member.id(), site),
                         "site " + site + " has no standby that can be promoted")
                 : new Preflight.Refused(refusals);
@@ -98,10 +114,10 @@ public final class SwitchoverPreflight {
                 : best;
     }
 
-    /** Works like {@link #check} for a switchover that no operator is requesting now, which a pause forbids. */
+    /** Works like {@link #checkAcceptingUnfit} for a primary that cannot continue, and whose switchover a pause forbids. */
     public static Preflight checkAutomatic(ClusterView view, Optional<NodeId> target) {
         List<String> refusals = ClusterConditions.refusalsIfPaused(view);
-        return refusals.isEmpty() ? check(view, target) : new Preflight.Refused(refusals);
+        return refusals.isEmpty() ? checkAcceptingUnfit(view, target) : new Preflight.Refused(refusals);
     }
 
     private static Optional<String> primary(ClusterView view) {
@@ -112,31 +128,34 @@ public final class SwitchoverPreflight {
                         .orElse("there is no primary to switch over from: use failover instead"));
     }
 
-    private static Preflight checkTarget(Target target) {
-        List<String> refusals = TARGET.refusals(target);
+    private static Preflight checkTarget(Target target, Conditions<Target> conditions) {
+        List<String> refusals = conditions.refusals(target);
         return refusals.isEmpty() ? ready(target) : new Preflight.Refused(refusals);
     }
 
-    private static Preflight chooseBestTarget(ClusterView view, Predicate<Member> isWanted, String ifNone) {
+    private static Preflight chooseBestTarget(
+            ClusterView view, Conditions<Target> conditions, Predicate<Member> isWanted, String ifNone) {
         List<Target> standbys = view.promotableExcept(view.primary()).stream()
                 .filter(isWanted)
                 .map(member -> new Target(view, member))
                 .toList();
         return standbys.stream()
-                .filter(target -> TARGET.refusals(target).isEmpty())
+                .filter(target -> conditions.refusals(target).isEmpty())
                 .min(Comparator.comparing(Target::member, byRank(view)))
                 .map(SwitchoverPreflight::ready)
                 .orElseGet(() -> new Preflight.Refused(
                         standbys.isEmpty()
                                 ? List.of(ifNone)
                                 : standbys.stream()
-                                        .flatMap(target -> TARGET.refusals(target).stream())
+                                        .flatMap(target -> conditions.refusals(target).stream())
                                         .toList()));
     }
 
     /** Orders the standbys from the best target to the worst. */
     static Comparator<Member> byRank(ClusterView view) {
-        return Comparator.comparing((Member member) -> view.isDamaged(member.id()))
+        Unfitness unfitness = Unfitness.in(view);
+        return Comparator.comparing((Member member) -> unfitness.isLessFit(member.id()))
+                .thenComparing(member -> view.isDamaged(member.id()))
                 .thenComparing(member -> CatchUpTime.obstacle(view, member.id()).isPresent())
                 .thenComparing(
                         member -> SlotProtection.obstacle(view, member.id()).isPresent())
@@ -167,6 +186,7 @@ public final class SwitchoverPreflight {
         if (view.isDamaged(target.node())) {
             findings.add(target.node() + " has damaged table or index files, so queries may fail or miss rows");
         }
+        FitnessProblems.ofTarget(view, target.node()).ifPresent(findings::add);
         return new Preflight.Ready(Optional.of(primary), target.node(), findings);
     }
 

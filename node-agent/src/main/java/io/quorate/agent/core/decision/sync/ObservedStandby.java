@@ -15,6 +15,7 @@ import java.time.Duration;
  *     synchronous replication
  * @param couldPromise whether its agent responds and the node is eligible, so that an election could rely on its
  *     promise
+ * @param isLessFit whether it is known to be less fit than the primary
  * @param hasConfirmed whether it has flushed all WAL that the primary recovered
  * @param notConnectedFor how long it has been disconnected; zero while it is connected
  * @param notProgressingFor how long it has been behind without its flush position advancing; zero while it advances or
@@ -30,6 +31,7 @@ public record ObservedStandby(
         boolean isSynchronous,
         boolean mustLeave,
         boolean couldPromise,
+        boolean isLessFit,
         boolean hasConfirmed,
         Duration notConnectedFor,
         Duration notProgressingFor,
@@ -45,7 +47,7 @@ public record ObservedStandby(
         REMOTE_FOLLOWING
     }
 
-    /** Creates the observation of a local standby. */
+    /** Creates the observation of a local standby that is as fit as the primary. */
     public ObservedStandby(
             NodeId node,
             Incarnation incarnation,
@@ -63,6 +65,7 @@ public record ObservedStandby(
                 isSynchronous,
                 mustLeave,
                 couldPromise,
+                false,
                 hasConfirmed,
                 notConnectedFor,
                 notProgressingFor,

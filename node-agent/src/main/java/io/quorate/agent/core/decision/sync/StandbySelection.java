@@ -5,7 +5,6 @@ import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -61,20 +60,30 @@ public final class StandbySelection {
 
     /**
      * Returns the desired synchronous standbys for an established epoch. A synchronous standby stays until it
-     * disconnects or stalls, and another standby is added after its probation period. Standbys on which no election
-     * could rely are used only if there are too few others, because any copy is better than none. The same goes
-     * for the copy in another site.
+     * disconnects or stalls, and another standby is added after its probation period. Unfit standbys are used only if there
+     * are too few fit ones, and after them the standbys on which no election could rely, because any copy is better than none. The same
+     * goes for the copy in another site.
      */
     public static Map<NodeId, Incarnation> selectForEstablishedEpoch(
             Collection<ObservedStandby> standbys, int acknowledgements) {
         Predicate<ObservedStandby> counts =
                 standby -> standby.isSynchronous() ? staysSynchronous(standby) : isReady(standby);
-        Map<NodeId, Incarnation> electable = select(standbys, counts.and(ObservedStandby::couldPromise));
-        Map<NodeId, Incarnation> remote = select(standbys, counts.and(ObservedStandby::isRemote));
-        if (Collections.disjoint(electable.keySet(), remote.keySet())) {
-            electable.putAll(remote);
+        Predicate<ObservedStandby> isElectable = counts.and(ObservedStandby::couldPromise);
+        List<Predicate<ObservedStandby>> bestFirst =
+                List.of(isElectable.and(standby -> !standby.isLessFit()), isElectable, counts);
+        Map<NodeId, Incarnation> remote = bestFirst.stream()
+                .map(group -> select(standbys, group.and(ObservedStandby::isRemote)))
+                .filter(group -> !group.isEmpty())
+                .findFirst()
+                .orElse(Map.of());
+        for (Predicate<ObservedStandby> group : bestFirst) {
+            Map<NodeId, Incarnation> selected = select(standbys, group);
+            selected.putAll(remote);
+            if (selected.size() >= acknowledgements) {
+                return selected;
+            }
         }
-        return electable.size() >= acknowledgements ? electable : select(standbys, counts);
+        return select(standbys, counts);
     }
 
     /**

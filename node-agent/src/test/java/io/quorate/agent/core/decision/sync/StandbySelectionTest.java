@@ -2,6 +2,7 @@ package io.quorate.agent.core.decision.sync;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.core.decision.sync.ObservedStandby.Distance;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
@@ -58,6 +59,40 @@ class StandbySelectionTest {
         assertThat(StandbySelection.selectForEstablishedEpoch(List.of(absent(B, Duration.ZERO), mute), 2))
                 .containsOnlyKeys(B, C);
         assertThat(StandbySelection.selectForEstablishedEpoch(List.of(mute), 1)).containsOnlyKeys(C);
+    }
+
+    @Test
+    void an_unfit_standby_is_used_only_if_there_are_too_few_fit_ones_but_before_one_that_cannot_promise() {
+        ObservedStandby unfit = synchronous(C, true, true, Distance.LOCAL);
+        ObservedStandby fit = synchronous(B, true, false, Distance.LOCAL);
+        ObservedStandby mute = synchronous(B, false, false, Distance.LOCAL);
+
+        assertThat(StandbySelection.selectForEstablishedEpoch(List.of(fit, unfit), 1))
+                .containsOnlyKeys(B);
+        assertThat(StandbySelection.selectForEstablishedEpoch(List.of(fit, unfit), 2))
+                .containsOnlyKeys(B, C);
+        assertThat(StandbySelection.selectForEstablishedEpoch(List.of(mute, unfit), 1))
+                .containsOnlyKeys(C);
+        assertThat(StandbySelection.selectForEstablishedEpoch(
+                        List.of(fit, synchronous(C, true, true, Distance.REMOTE)), 1))
+                .containsOnlyKeys(B, C);
+    }
+
+    private static ObservedStandby synchronous(
+            NodeId node, boolean couldPromise, boolean isLessFit, Distance distance) {
+        return new ObservedStandby(
+                node,
+                INCARNATION,
+                true,
+                false,
+                couldPromise,
+                isLessFit,
+                true,
+                Duration.ZERO,
+                Duration.ZERO,
+                SHORT,
+                false,
+                distance);
     }
 
     @Test
