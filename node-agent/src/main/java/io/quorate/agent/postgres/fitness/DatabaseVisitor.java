@@ -4,6 +4,7 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.health.LoginCheck;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.session.UpstreamConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
@@ -39,7 +40,7 @@ final class DatabaseVisitor {
 
     Result visit(Database database, boolean readsCatalogs, Installation installation, ServerNeeds server)
             throws IOException, InterruptedException {
-        try (ServerSession session = open(database)) {
+        try (ServerSession session = open(database.name())) {
             database.locales().forEach(locales::recordPresent);
             Optional<Needs> needs = readsCatalogs
                     ? Optional.of(new NeedsReader(session, installation, locales).read(database, server.rolePath()))
@@ -52,9 +53,25 @@ final class DatabaseVisitor {
         }
     }
 
-    private ServerSession open(Database database) throws SQLException {
+    /**
+     * Returns the locale whose absence has caused the failure of the agent's usual login. A host that lacks the locale of initdb accepts
+     * no session in which the databases could be listed.
+     */
+    Optional<SortLocale> missingLocale(SQLException usualLogin) {
+        if (!SessionFailure.mayBeForLocale(usualLogin)) {
+            return Optional.empty();
+        }
         try {
-            ServerSession session = context.sessions().openBriefly(database.name(), Deadline.in(LIMIT));
+            open(UpstreamConfig.DATABASE).close();
+            return Optional.empty();
+        } catch (SQLException e) {
+            return SessionFailure.of(e).missingLocale();
+        }
+    }
+
+    private ServerSession open(String database) throws SQLException {
+        try {
+            ServerSession session = context.sessions().openBriefly(database, Deadline.in(LIMIT));
             logins.succeeded();
             return session;
         } catch (SQLException e) {

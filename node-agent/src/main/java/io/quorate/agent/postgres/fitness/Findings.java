@@ -81,7 +81,7 @@ final class Findings {
                                 : "copy it into PostgreSQL's share directory on this node, or drop the dictionary that needs it"));
     }
 
-    private void addLocale(SortLocale locale, String database) {
+    void addLocale(SortLocale locale, String database) {
         if (!locales.isMissing(locale)) {
             satisfied.add(new Key(Kind.LOCALE, locale.requirement()));
             return;

@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.fitness.DatabaseState.Urgency;
 import io.quorate.agent.postgres.health.LoginCheck;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.session.UpstreamConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -52,6 +53,7 @@ public final class FitnessCheck {
     private Map<String, DatabaseState> states = new LinkedHashMap<>();
 
     private Optional<Installation> installation = Optional.empty();
+    private Optional<SortLocale> localeOfUsualLogin = Optional.empty();
     private ServerNeeds serverNeeds = ServerNeeds.NONE;
     private Map<NeededFile, String> fileFaults = new HashMap<>();
     private Set<String> defective = Set.of();
@@ -148,10 +150,13 @@ public final class FitnessCheck {
             DatabaseList list = DatabaseList.read(session);
             readServerNeeds(session, list.configuration());
             isListed = true;
+            localeOfUsualLogin = Optional.empty();
             apply(list);
         } catch (SQLException e) {
             LOG.atDebug().log("could not list the databases: {}", e.getMessage());
             isListed = false;
+            localeOfUsualLogin = visitor.missingLocale(e).or(() -> localeOfUsualLogin);
+            localeOfUsualLogin.ifPresent(locales::recordMissing);
             return false;
         }
         checkNewFiles(serverNeeds.users().keySet());
@@ -207,7 +212,7 @@ public final class FitnessCheck {
     private void recordMissingLocale(DatabaseState state) {
         state.fault()
                 .filter(SessionFailure::isForLocale)
-                .ifPresent(fault -> locales.recordMissing(fault.localeOf(state.database())));
+                .ifPresent(fault -> locales.recordMissing(fault.missingLocale(state.database())));
     }
 
     /** Checks the files that are known to be needed, and starts a round if the locales of the host have changed. */
@@ -278,6 +283,7 @@ public final class FitnessCheck {
         Findings findings = new Findings(locales, fileFaults);
         findings.add(serverNeeds);
         states.values().forEach(findings::add);
+        localeOfUsualLogin.ifPresent(locale -> findings.addLocale(locale, UpstreamConfig.DATABASE));
 
         // An operator who has repaired one database has probably repaired the others too.
         Set<String> before = defective;
@@ -291,7 +297,7 @@ public final class FitnessCheck {
         }
 
         Set<Defect.Key> refuted = new HashSet<>();
-        for (Defect.Key key : others.checkedIn(states.values(), firstPassOfServer)) {
+        for (Defect.Key key : others.checkedIn(states.values(), firstPassOfServer, latest.refuted())) {
             if (findings.refutes(key) || (!findings.mayHave(key) && isInstalledLibrary(key))) {
                 refuted.add(key);
             }

@@ -37,10 +37,14 @@ final class OtherNodesDefects {
                                 && !state.isConcludedSince(entry.getValue()));
     }
 
-    /** Returns the defects that name no database, or whose database has been visited since the report and the given pass. */
-    List<Defect.Key> checkedIn(Collection<DatabaseState> states, long earliestPass) {
+    /**
+     * Returns the defects that name no database, or whose database has been visited since the report and the given pass. A defect that
+     * has been refuted stays checked, even if its report now names another database.
+     */
+    List<Defect.Key> checkedIn(Collection<DatabaseState> states, long earliestPass, Set<Defect.Key> refuted) {
         return firstPass.entrySet().stream()
                 .filter(entry -> entry.getKey().database().isEmpty()
+                        || refuted.contains(entry.getKey().key())
                         || states.stream()
                                 .anyMatch(state -> state.database()
                                                 .name()

@@ -3,6 +3,8 @@ package io.quorate.agent.postgres.fitness;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 
@@ -31,6 +33,8 @@ record SessionFailure(String state, String file, String routine, String text) {
 
     private static final String UNSUPPORTED = "0A000";
 
+    private static final Pattern NAMED_LOCALE = Pattern.compile("LC_(?:COLLATE|CTYPE)\\W+(\\w[\\w.@-]*)");
+
     static SessionFailure of(SQLException e) {
         Optional<ServerErrorMessage> answer = e instanceof PSQLException driverError
                 ? Optional.ofNullable(driverError.getServerErrorMessage())
@@ -41,6 +45,11 @@ record SessionFailure(String state, String file, String routine, String text) {
                         String.valueOf(error.getRoutine()),
                         error.getMessage() + (error.getDetail() == null ? "" : " (" + error.getDetail() + ")")))
                 .orElseGet(() -> new SessionFailure("", "", "", String.valueOf(e.getMessage())));
+    }
+
+    /** Returns true if the SQLSTATE is one with which a login fails for a locale. */
+    static boolean mayBeForLocale(SQLException login) {
+        return INTERNAL.equals(login.getSQLState()) || UNSUPPORTED.equals(login.getSQLState());
     }
 
     /** Returns true if the server sent the error, and has therefore logged it. */
@@ -59,8 +68,17 @@ record SessionFailure(String state, String file, String routine, String text) {
         return state.equals(UNSUPPORTED) && file.startsWith("pg_locale");
     }
 
-    /** Returns the locale for which a login to the database has failed. No translation changes the name of the category. */
-    SortLocale localeOf(Database database) {
+    /** Returns the locale for which a login has failed. Every translation of the detail quotes it after the name of the category. */
+    Optional<SortLocale> missingLocale() {
+        if (isForIcu()) {
+            return Optional.of(new SortLocale(true, ""));
+        }
+        Matcher named = NAMED_LOCALE.matcher(text);
+        return isForLocale() && named.find() ? Optional.of(SortLocale.ofLibc(named.group(1))) : Optional.empty();
+    }
+
+    /** Works like {@link #missingLocale()}, but takes the name from the database's row. */
+    SortLocale missingLocale(Database database) {
         if (isForIcu()) {
             return database.locale();
         }

@@ -258,6 +258,32 @@ class FitnessCheckIT {
     }
 
     @Test
+    void a_missing_locale_is_named_although_no_database_accepts_a_session() {
+        a.execute("UPDATE pg_database SET datcollate = 'xx_XX.UTF-8'");
+        health.close();
+        health = new ServerHealth(a.restartAgent().context(), clock::get);
+
+        onlyDefectAfter(5, LOCALE, "xx_XX.utf8");
+    }
+
+    @Test
+    void a_login_that_crashes_the_server_is_not_repeated() throws IOException {
+        createDatabases(1, "template0");
+        Path catalog = a.dataFile(
+                a.queryIn("d0", "SELECT pg_relation_filepath('pg_class')").get(0));
+        a.runManually("pg_ctl", "stop", "-D", a.settings().data().toString());
+        Files.write(catalog, new byte[0]);
+        Files.deleteIfExists(catalog.resolveSibling("pg_internal.init"));
+        a.done(a.server().startFenced(LIMIT));
+        onlyDefectAfter(5, DATABASE, "d0");
+
+        servers.await(() -> a.processes().all().isEmpty(), () -> "the server has exited");
+        a.done(a.server().startFenced(LIMIT));
+        onlyDefectAfter(130, DATABASE, "d0");
+        assertThat(a.log()).containsOnlyOnce("PANIC");
+    }
+
+    @Test
     void a_missing_locale_of_a_collation_counts_only_while_it_is_used() throws InterruptedException {
         a.executeIn(
                 "appdb",
