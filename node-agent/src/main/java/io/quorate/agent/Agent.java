@@ -5,6 +5,7 @@ import io.quorate.agent.api.grpc.ApiServer;
 import io.quorate.agent.api.grpc.CheckCalls;
 import io.quorate.agent.api.grpc.ClusterService;
 import io.quorate.agent.api.grpc.DeclareDownService;
+import io.quorate.agent.api.grpc.FitnessRecheck;
 import io.quorate.agent.api.grpc.JoinProvisioner;
 import io.quorate.agent.api.grpc.QueryForwarder;
 import io.quorate.agent.api.grpc.RecoveryCalls;
@@ -242,6 +243,7 @@ public final class Agent implements AutoCloseable {
                 config, bootstrap.recovery().map(RecoveryOrder::text).orElse(""));
         enableReload(configWatch, clients, joins, loop);
         CheckCalls checks = new CheckCalls(config, log, local.watched());
+        var recheck = new FitnessRecheck(self, views::now, channels::channel, health.map(each -> each::recheckFitness));
         ClusterService cluster = opened(new ClusterService(
                 identity(),
                 board,
@@ -250,6 +252,7 @@ public final class Agent implements AutoCloseable {
                 operations,
                 recoveryCalls(bootstrap, log, loop),
                 checks,
+                recheck,
                 loop::submit,
                 dataReplacement(log, board, router, operations, loop),
                 restoreWithoutPrimary(log, views, router, operations, loop),
@@ -261,7 +264,7 @@ public final class Agent implements AutoCloseable {
         var images = opened(StandbyImageService.start(scheduler, log, board, channels, local.standbyUpgrade()));
         var rewinds = opened(new RewindSourceService(scheduler, local.adapter(), channels));
         var schedule = ScheduleService.start(
-                scheduler, self, log, views, router, journal, checks, channels, cluster::restartScheduled);
+                scheduler, self, log, views, router, journal, checks, recheck, channels, cluster::restartScheduled);
         BindableService access = startAccessService(log, router, journal, channels);
         AgentRestarts restarts = new AgentRestarts(channels, loop::extendLeaseForPeer);
         announceRestart = () -> announce(restarts, exchange, log);

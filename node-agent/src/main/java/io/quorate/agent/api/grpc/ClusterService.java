@@ -115,6 +115,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
     private final SwitchoverCalls switchoverCalls;
     private final RecoveryCalls recoveryCalls;
     private final CheckCalls checkCalls;
+    private final FitnessRecheck recheck;
     private final MemberCalls memberCalls;
     private final DetachCalls detachCalls;
     private final PauseCalls pauseCalls;
@@ -142,6 +143,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
             RunningOperations operations,
             RecoveryCalls recoveryCalls,
             CheckCalls checkCalls,
+            FitnessRecheck recheck,
             ServerOrders orders,
             Optional<DataReplacement> upgrade,
             Optional<RestoreWithoutPrimary> restore,
@@ -157,6 +159,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
                 operations,
                 recoveryCalls,
                 checkCalls,
+                recheck,
                 orders,
                 upgrade,
                 restore,
@@ -175,6 +178,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
             RunningOperations operations,
             RecoveryCalls recoveryCalls,
             CheckCalls checkCalls,
+            FitnessRecheck recheck,
             ServerOrders orders,
             Optional<DataReplacement> upgrade,
             Optional<RestoreWithoutPrimary> restore,
@@ -188,9 +192,10 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         this.views = views;
         this.commands = commands;
         this.operations = operations;
-        this.switchoverCalls = new SwitchoverCalls(views, commands, nanoTime, timing);
+        this.switchoverCalls = new SwitchoverCalls(views, commands, recheck, nanoTime, timing);
         this.recoveryCalls = recoveryCalls;
         this.checkCalls = checkCalls;
+        this.recheck = recheck;
         this.memberCalls = new MemberCalls(identity, views, commands, joinProvisioner);
         this.pauseCalls = new PauseCalls(views, commands);
         this.detachCalls = new DetachCalls(views, commands);
@@ -416,7 +421,12 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
 
     @Override
     public void checkNode(CheckNodeRequest request, StreamObserver<CheckNodeReply> reply) {
-        GrpcResponses.send(reply, "CheckNode", checkCalls.check().thenApply(this::withOperationResults));
+        GrpcResponses.send(
+                reply,
+                "CheckNode",
+                request.getRecheckFitness()
+                        ? recheck.ofThisNode().thenApply(isSettled -> CheckNodeReply.getDefaultInstance())
+                        : checkCalls.check().thenApply(this::withOperationResults));
     }
 
     private CheckNodeReply withOperationResults(CheckNodeReply figures) {

@@ -1,5 +1,6 @@
 package io.quorate.agent.api.grpc;
 
+import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.agent.core.decision.Degradation;
@@ -45,11 +46,18 @@ import java.util.function.Supplier;
 final class SwitchoverCalls implements AutoCloseable {
     private final ClusterViews views;
     private final OperatorCommands commands;
+    private final FitnessRecheck recheck;
     private final LongSupplier nanoTime;
     private final StreamTiming timing;
     private final ScheduledExecutorService thread;
 
-    SwitchoverCalls(ClusterViews views, OperatorCommands commands, LongSupplier nanoTime, StreamTiming timing) {
+    SwitchoverCalls(
+            ClusterViews views,
+            OperatorCommands commands,
+            FitnessRecheck recheck,
+            LongSupplier nanoTime,
+            StreamTiming timing) {
+        this.recheck = recheck;
         this.views = views;
         this.commands = commands;
         this.nanoTime = nanoTime;
@@ -58,6 +66,31 @@ final class SwitchoverCalls implements AutoCloseable {
     }
 
     void switchover(SwitchoverRequest request, StreamObserver<SwitchoverProgress> reply) {
+        ServerCallStreamObserver<SwitchoverProgress> caller = accept(reply);
+        try {
+            commands.requireCoordinator();
+            Optional<NodeId> target =
+                    RequestChecks.target(request.getTo(), views.now().state());
+            CompletableFuture<Void> unused = recheck.ofStandbys(target)
+                    .thenRunAsync(
+                            () -> checkedSwitchover(request, caller),
+                            Context.current().fixedContextExecutor(thread));
+        } catch (RuntimeException e) {
+            GrpcResponses.fail(caller, OperatorRule.SWITCHOVER.subject(), e);
+        }
+    }
+
+    /** Lets a switchover that has begun continue if the caller disconnects. The stream detects the cancellation itself. */
+    private static ServerCallStreamObserver<SwitchoverProgress> accept(StreamObserver<SwitchoverProgress> reply) {
+        var caller = (ServerCallStreamObserver<SwitchoverProgress>) reply;
+        caller.setOnCancelHandler(() -> {});
+        return caller;
+    }
+
+    private void checkedSwitchover(SwitchoverRequest request, ServerCallStreamObserver<SwitchoverProgress> caller) {
+        if (caller.isCancelled()) {
+            return;
+        }
         Supplier<String> requester = () -> RequestChecks.requestedBy(request.getRequestedBy())
                 + (request.getAcceptSlotLoss() ? LegacyText.ACCEPTS_SLOT_LOSS : "");
         answer(
@@ -66,7 +99,7 @@ final class SwitchoverCalls implements AutoCloseable {
                 request.getDryRun(),
                 request.getAcceptSlotLoss(),
                 requester,
-                reply,
+                caller,
                 view -> {
                     Optional<NodeId> target = RequestChecks.target(request.getTo(), view.state());
                     String site = request.getToSite();
@@ -86,7 +119,7 @@ final class SwitchoverCalls implements AutoCloseable {
 
     void failover(String to, boolean isDryRun, String requestedBy, StreamObserver<SwitchoverProgress> reply) {
         Supplier<String> requester = () -> RequestChecks.requestedBy(requestedBy);
-        answer(OperatorRule.FAILOVER, Switchover.Kind.FAILOVER, isDryRun, false, requester, reply, view -> {
+        answer(OperatorRule.FAILOVER, Switchover.Kind.FAILOVER, isDryRun, false, requester, accept(reply), view -> {
             NodeId target = RequestChecks.requiredTarget(to, view.state());
             return FailoverPreflight.check(view, target);
         });
@@ -103,11 +136,8 @@ final class SwitchoverCalls implements AutoCloseable {
             boolean isDryRun,
             boolean acceptsSlotLoss,
             Supplier<String> requester,
-            StreamObserver<SwitchoverProgress> reply,
+            ServerCallStreamObserver<SwitchoverProgress> caller,
             Function<ClusterView, Preflight> preflight) {
-        var caller = (ServerCallStreamObserver<SwitchoverProgress>) reply;
-        // The switchover continues if the caller disconnects. The stream detects the cancellation itself.
-        caller.setOnCancelHandler(() -> {});
         try {
             commands.requireCoordinator();
             String name = requester.get();

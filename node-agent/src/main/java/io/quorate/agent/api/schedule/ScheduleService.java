@@ -2,6 +2,7 @@ package io.quorate.agent.api.schedule;
 
 import io.grpc.stub.StreamObserver;
 import io.quorate.agent.api.grpc.CheckCalls;
+import io.quorate.agent.api.grpc.FitnessRecheck;
 import io.quorate.agent.core.events.Journal;
 import io.quorate.agent.core.server.ActionResult;
 import io.quorate.agent.network.peer.PeerChannels;
@@ -12,11 +13,14 @@ import io.quorate.agent.os.Scheduler;
 import io.quorate.agent.os.Task;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.Proposals;
+import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.ScheduledOperation;
 import io.quorate.proto.v1.AddScheduledRequest;
 import io.quorate.proto.v1.CancelScheduledRequest;
 import io.quorate.proto.v1.ScheduleEntry;
 import io.quorate.proto.v1.ScheduleServiceGrpc;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -38,16 +42,29 @@ public final class ScheduleService extends ScheduleServiceGrpc.ScheduleServiceIm
             Proposals proposals,
             Journal journal,
             CheckCalls checks,
+            FitnessRecheck recheck,
             PeerChannels channels,
             Supplier<CompletableFuture<? extends ActionResult<?>>> restart) {
         Surveys surveys = new Surveys(self, checks, channels);
+        Supplier<CompletableFuture<Survey>> beforeStep =
+                () -> isSwitchoverNext(log.applied().state())
+                        ? recheck.ofStandbys(Optional.empty()).thenCompose(checked -> surveys.take())
+                        : surveys.take();
         ScheduleRunner runner =
-                new ScheduleRunner(self, views, proposals, journal, surveys::take, restart, System::nanoTime);
+                new ScheduleRunner(self, views, proposals, journal, beforeStep, restart, System::nanoTime);
         scheduler.start(Task.SCHEDULE, () -> {
             runner.run();
             return log.applied().state().schedule().unfinished().isEmpty();
         });
         return new ScheduleService(new ScheduleCalls(views, new OperatorCommands(log, journal), surveys::take));
+    }
+
+    private static boolean isSwitchoverNext(ClusterState state) {
+        return state.schedule()
+                .running()
+                .filter(running -> running.phase() == ScheduledOperation.Phase.READY
+                        && running.step().isSwitchover())
+                .isPresent();
     }
 
     @Override

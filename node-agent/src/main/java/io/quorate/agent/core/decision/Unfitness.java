@@ -119,7 +119,7 @@ public record Unfitness(Optional<NodeId> primary, Map<NodeId, Fitness> reports) 
         return primary.map(this::of).orElse(Fitness.UNKNOWN);
     }
 
-    private Fitness of(NodeId node) {
+    public Fitness of(NodeId node) {
         return reports.getOrDefault(node, Fitness.UNKNOWN);
     }
 }

@@ -86,6 +86,7 @@ public final class ApiFixture implements AutoCloseable {
                 new RunningOperations(self, views::now, notes::add),
                 recovery.apply(log),
                 withoutServer(self, log),
+                new FitnessRecheck(self, views::now, node -> Optional.empty(), Optional.empty()),
                 (order, options, entry) -> take(order),
                 Optional.empty(),
                 Optional.empty(),

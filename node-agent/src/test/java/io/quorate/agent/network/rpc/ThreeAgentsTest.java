@@ -9,6 +9,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.quorate.agent.api.grpc.ApiFixture;
 import io.quorate.agent.api.grpc.ClusterService;
+import io.quorate.agent.api.grpc.FitnessRecheck;
 import io.quorate.agent.core.events.Journal;
 import io.quorate.agent.core.operations.RunningOperations;
 import io.quorate.agent.core.server.ActionResult;
@@ -158,6 +159,7 @@ final class ThreeAgentsTest {
                     new RunningOperations(node, views::now, Journal.NONE),
                     ApiFixture.withoutRecovery(node, log),
                     ApiFixture.withoutServer(node, log),
+                    new FitnessRecheck(node, views::now, other -> Optional.empty(), Optional.empty()),
                     (order, options, entry) ->
                             CompletableFuture.completedFuture(ActionResult.failed("there is no server")),
                     Optional.empty(),
