@@ -1,5 +1,6 @@
 package io.quorate.agent.simulation;
 
+import io.quorate.agent.core.observation.HealthCondition;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.util.Optional;
@@ -26,6 +27,8 @@ final class Host {
     private boolean areReportsLost;
     private boolean areCommandsLate;
     private boolean isOverloaded;
+    private Optional<HealthCondition> loginFailure = Optional.empty();
+    private Optional<Long> failingPostmaster = Optional.empty();
     private long confirmationDelay;
     private long resumedAt = Long.MIN_VALUE / 2;
 
@@ -97,6 +100,16 @@ final class Host {
 
     void overload(boolean isOn) {
         isOverloaded = isOn;
+    }
+
+    /** Makes the health check report that every login fails, until this run of the server ends. */
+    void failLogins(HealthCondition cause) {
+        loginFailure = Optional.of(cause);
+        failingPostmaster = postgres.postmaster();
+    }
+
+    Optional<HealthCondition> loginFailure() {
+        return loginFailure.filter(any -> postgres.postmaster().equals(failingPostmaster));
     }
 
     boolean areCommandsLate() {

@@ -223,7 +223,9 @@ public final class SimAgent {
         if (host.areReportsLost()) {
             return;
         }
-        health = latencies.measure();
+        health = host.loginFailure()
+                .map(cause -> HealthReport.UNCHECKED.and(List.of(cause.issue("simulated"))))
+                .or(latencies::measure);
         status.ifPresent(own -> pace.sent(withHealth(own), host.clock().nanoTime()));
         status.map(own -> withHealth(own).withSequence(++sequence))
                 .ifPresent(own -> world.hosts().stream()

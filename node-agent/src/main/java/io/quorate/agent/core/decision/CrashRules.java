@@ -85,7 +85,8 @@ public final class CrashRules {
             return history.promoting(
                     view.state().lease().orElseThrow(), view.state().primary().isEmpty());
         }
-        return action == NodeAction.START_FENCED && restartsInPlace(facts) ? history.restarting() : history;
+        boolean isStart = action == NodeAction.START_FENCED || action == NodeAction.START_AS_PRIMARY;
+        return isStart && restartsInPlace(facts) ? history.restarting() : history;
     }
 
     static boolean isRestartPreferred(NodeView view) {

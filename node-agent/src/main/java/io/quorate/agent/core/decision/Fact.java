@@ -82,6 +82,7 @@ public enum Fact {
             Scope.CRASHED_PRIMARY,
             "restarting in place did not succeed within primary_crash.restart_timeout",
             (view, sync) -> CrashRules.isRestartOverdue(view)),
+    LOGINS_FAIL(Scope.BROKEN_SERVER, "every login has failed for 10 s", (view, sync) -> LoginRules.isRepairDue(view)),
     /**
      * This node holds the current lease but failed to become or remain primary, or its data directory is not the one
      * that it was elected with.
@@ -221,6 +222,8 @@ public enum Fact {
         EAGER_FAILOVER((standing, server) -> false),
         /** The fact applies to the lease holder after its server has crashed, together with few other facts. */
         CRASHED_PRIMARY((standing, server) -> false),
+        /** The fact applies to a running server, together with few other facts. */
+        BROKEN_SERVER((standing, server) -> false),
         /** The fact applies to a server in recovery, together with few other facts. */
         STANDBY_PORT((standing, server) -> false),
         /** The fact applies only together with {@link #PAUSED}. */

@@ -2,6 +2,7 @@ package io.quorate.agent.core.decision;
 
 import io.quorate.agent.core.observation.ClusterView;
 import io.quorate.agent.core.observation.ElectionPromise;
+import io.quorate.agent.core.observation.LoginRepair;
 import io.quorate.agent.core.observation.NodeRole;
 import io.quorate.agent.core.observation.NodeState;
 import io.quorate.agent.core.observation.NodeStatus;
@@ -83,9 +84,9 @@ final class FactEvaluation {
      */
     static boolean mayKeepTimeline(NodeView view) {
         Optional<Timeline> served = view.memory().servedPosition().map(WalPosition::timeline);
-        return view.memory().restartInPlace()
-                && served.isPresent()
-                && served.equals(RestartTimeline.of(view.state(), view.self()));
+        boolean isStoppedByAgent =
+                view.memory().restartInPlace() || view.memory().loginRepair() == LoginRepair.STOPPED;
+        return isStoppedByAgent && served.isPresent() && served.equals(RestartTimeline.of(view.state(), view.self()));
     }
 
     static boolean hasElectionPosition(NodeView view) {

@@ -25,6 +25,8 @@ public enum NodeAction {
     RELOAD(true),
     /** Stops the server. Other rules then start it again, like any server that is down. */
     RESTART(true),
+    /** Stops a server on which every login fails. Other rules then treat it like a crashed server. */
+    STOP_FOR_REPAIR(true),
     /** Stops the server and keeps it stopped, and hands over or releases the lease. */
     STOP(true),
     /** Stops the server for a stop of the whole cluster, and releases the lease without a switchover. */

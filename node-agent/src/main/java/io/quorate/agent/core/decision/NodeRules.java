@@ -135,6 +135,7 @@ public final class NodeRules {
                     LeaseRules.RULES,
                     List.of(BUSY, ISOLATED),
                     PauseRules.STOPPED,
+                    List.of(LoginRules.PRIMARY),
                     DURABILITY,
                     List.of(RELOAD, SUSPICION_CLEARED),
                     PauseRules.PAUSED,

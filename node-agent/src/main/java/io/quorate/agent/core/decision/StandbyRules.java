@@ -85,6 +85,7 @@ final class StandbyRules {
                     "the fence is missing from this standby's data directory: restore the fence",
                     facts -> isInRecovery(facts) && !facts.is(Fact.FENCE_STANDS),
                     NodeAction.RESTORE_FENCE),
+            LoginRules.STANDBY,
             new NodeRule(
                     "N59",
                     "PostgreSQL rejects the agent's connections and is configured to stream from a node other than the primary: point it at the primary",

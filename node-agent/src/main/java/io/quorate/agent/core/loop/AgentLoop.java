@@ -431,6 +431,7 @@ public final class AgentLoop implements AutoCloseable {
         if (parts.isWitness() || isFenced || actions.stop().isDone()) {
             return;
         }
+        memory.recordHealth(observation, parts.statuses().reportedHealth());
         memory.recordRecoveryProgress(parts.server().isRecoveryAdvancing());
         parts.server().rejoinSteps().map(RejoinSteps::isPortClosed).ifPresent(memory::recordPort);
         for (int i = 0; i < ACTIONS_PER_ITERATION; i++) {

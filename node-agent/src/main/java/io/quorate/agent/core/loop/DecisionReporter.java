@@ -76,6 +76,7 @@ final class DecisionReporter {
                     SHUT_DOWN,
                     GIVE_BACK,
                     RESTART,
+                    STOP_FOR_REPAIR,
                     ADMIT_CLIENTS,
                     REFUSE_CLIENTS,
                     CLOSE_PORT,

@@ -11,6 +11,7 @@ import io.quorate.agent.core.observation.CrashPolicy;
 import io.quorate.agent.core.observation.DetectorResult;
 import io.quorate.agent.core.observation.ElectionPromise;
 import io.quorate.agent.core.observation.FlushedWal;
+import io.quorate.agent.core.observation.HealthReport;
 import io.quorate.agent.core.observation.NodeMemory;
 import io.quorate.agent.core.observation.NodeView;
 import io.quorate.agent.core.observation.OrphanTracker;
@@ -81,6 +82,7 @@ final class LoopMemory {
     private final Stopwatch sinceFailedOperation;
     private final Stopwatch sinceFailedEpoch;
     private final RejoinMemory rejoin;
+    private final LoginRepairs loginRepairs;
     private final PostponedHandOver handOver;
     private final UnfinishedRequest unfinished;
     private final Stopwatch uptime;
@@ -132,12 +134,24 @@ final class LoopMemory {
         sinceFailedOperation = new Stopwatch(nanoTime);
         sinceFailedEpoch = new Stopwatch(nanoTime);
         rejoin = new RejoinMemory(nanoTime);
+        loginRepairs = new LoginRepairs(nanoTime);
         handOver = new PostponedHandOver(nanoTime);
         unfinished = new UnfinishedRequest(nanoTime);
     }
 
     RejoinMemory rejoin() {
         return rejoin;
+    }
+
+    LoginRepairs loginRepairs() {
+        return loginRepairs;
+    }
+
+    /** Records the health report. Operations that have failed for lack of a session must not delay the repair. */
+    void recordHealth(ServerObservation observation, Optional<HealthReport> health) {
+        if (loginRepairs.update(observation, health)) {
+            backoff = Duration.ZERO;
+        }
     }
 
     NodeMemory view() {
@@ -157,6 +171,7 @@ final class LoopMemory {
                 flushedWal,
                 damagedIncarnation,
                 crashes.at(uptime.elapsed()),
+                loginRepairs.state(),
                 failedSwitchover,
                 handOver.reason(),
                 cut,

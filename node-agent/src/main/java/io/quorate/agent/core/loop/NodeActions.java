@@ -1,6 +1,7 @@
 package io.quorate.agent.core.loop;
 
 import io.quorate.agent.core.decision.Cascade;
+import io.quorate.agent.core.decision.LoginRules;
 import io.quorate.agent.core.decision.NodeDecision;
 import io.quorate.agent.core.decision.sync.SyncStep;
 import io.quorate.agent.core.decision.sync.SyncWork;
@@ -148,6 +149,7 @@ final class NodeActions {
             case GIVE_BACK -> stop.detach(view);
             case RELOAD -> reload();
             case RESTART -> restart(view);
+            case STOP_FOR_REPAIR -> stopForRepair(view);
             case ADMIT_CLIENTS ->
                 run(OperationCode.ACCEPT_CONNECTIONS.operation(), true, () -> server.admitClients(SHORT));
             case REFUSE_CLIENTS -> refuseClients();
@@ -470,6 +472,12 @@ final class NodeActions {
         }
         Supplier<ActionResult<Void>> stopping = requests.stopping(parts.server(), operations::stopYielding);
         return run(RESTARTING, false, operations.yielding(stopping), requests::stopped);
+    }
+
+    private boolean stopForRepair(NodeView view) {
+        LoginRepairs repairs = memory.loginRepairs();
+        return run(
+                RESTARTING, false, repairs.stopping(parts.server(), LoginRules.hasSuccessor(view)), repairs::stopped);
     }
 
     private boolean reconcileSlots(NodeView view) {

@@ -26,6 +26,7 @@ import java.util.Optional;
  * @param flushedWal the furthest position that this node has observed as flushed, also under earlier agents
  * @param damagedIncarnation the incarnation that has lost flushed WAL, or that crash recovery has damaged
  * @param crashes the events that decide whether a crashed primary is restarted in place
+ * @param loginRepair whether the server must be stopped, or was stopped, because every login fails
  * @param failedSwitchover the ID of the last switchover that this node cancelled, or 0
  * @param postponedHandOver why a switchover is currently postponed while clients keep writing; empty if it is not
  * @param promise the promise, with its WAL position, that was given while no node holds the lease
@@ -64,6 +65,7 @@ public record NodeMemory(
         Optional<FlushedWal> flushedWal,
         Optional<Incarnation> damagedIncarnation,
         CrashHistory crashes,
+        LoginRepair loginRepair,
         long failedSwitchover,
         Optional<String> postponedHandOver,
         Optional<ElectionPromise> promise,

@@ -10,6 +10,9 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,6 +30,7 @@ final class ClientProbe {
     private static final int SSL_REQUEST = 80877103;
     private static final int MAX_RESPONSE_BYTES = 1000;
     private static final byte FAILURE = 'E';
+    private static final Duration PROMPT = Duration.ofMillis(300);
 
     private ClientProbe() {}
 
@@ -43,10 +47,12 @@ final class ClientProbe {
      * Probes the postmaster, and returns once it has responded.
      *
      * @param socket the server's Unix-domain socket
-     * @throws RefusedByServer if the postmaster cannot fork a backend
+     * @param explanation returns a known reason why a working postmaster has not responded promptly
+     * @throws RefusedByServer if the postmaster cannot fork a backend, or if there is such a reason
      * @throws SQLException if there is no response before the deadline, or the connection fails
      */
-    static void ask(Path socket, Deadline deadline) throws SQLException {
+    static void ask(Path socket, Deadline deadline, Supplier<Optional<RefusedByServer>> explanation)
+            throws SQLException {
         try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket));
                 Selector selector = Selector.open()) {
             channel.configureBlocking(false);
@@ -56,19 +62,30 @@ final class ClientProbe {
                     .flip();
             ask(channel, request);
             channel.register(selector, SelectionKey.OP_READ);
-            selector.select(Math.max(1, deadline.remaining().toMillis()));
+            if (selector.select(Math.max(1, deadline.atMost(PROMPT).remaining().toMillis())) == 0) {
+                throwIfPresent(explanation.get());
+                selector.select(Math.max(1, deadline.remaining().toMillis()));
+            }
             ByteBuffer answer = ByteBuffer.allocate(MAX_RESPONSE_BYTES);
             int length = channel.read(answer);
             if (length < 1) {
+                throwIfPresent(explanation.get());
                 throw new SQLException("the postmaster did not respond on " + socket);
             }
             if (answer.get(0) == FAILURE) {
-                throw RefusedByServer.forkFailed(new String(answer.array(), 1, length - 1, StandardCharsets.UTF_8)
+                throw RefusedByServer.byShortage(new String(answer.array(), 1, length - 1, StandardCharsets.UTF_8)
                         .replace('\0', ' ')
                         .strip());
             }
         } catch (IOException e) {
+            throwIfPresent(explanation.get());
             throw new SQLException("could not probe the postmaster on " + socket, e);
+        }
+    }
+
+    private static void throwIfPresent(Optional<RefusedByServer> refusal) throws RefusedByServer {
+        if (refusal.isPresent()) {
+            throw refusal.get();
         }
     }
 }

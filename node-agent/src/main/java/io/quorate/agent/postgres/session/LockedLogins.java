@@ -38,7 +38,7 @@ final class LockedLogins {
             return Optional.empty();
         }
         try {
-            ClientProbe.ask(socket, Deadline.in(PROBE));
+            ClientProbe.ask(socket, Deadline.in(PROBE), Optional::empty);
             return Optional.of(RefusedByServer.byLock());
         } catch (SQLException silent) {
             return Optional.empty();

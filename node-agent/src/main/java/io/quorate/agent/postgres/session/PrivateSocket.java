@@ -21,10 +21,12 @@ final class PrivateSocket {
 
     private final ServerFiles files;
     private final int port;
+    private final DescriptorLimit descriptors;
 
     PrivateSocket(ServerFiles files, int port) {
         this.files = files;
         this.port = port;
+        this.descriptors = new DescriptorLimit(files);
     }
 
     /**
@@ -64,10 +66,12 @@ final class PrivateSocket {
 
     /** Checks that the postmaster accepts connections. See {@link ClientProbe}. */
     void probe(Deadline deadline) throws SQLException {
-        ClientProbe.ask(files.socket(port), deadline);
+        descriptors.requireNotStillReached();
+        ClientProbe.ask(files.socket(port), deadline, descriptors::refusal);
     }
 
     private ServerSession connect(LoginMethod method, Properties properties, Deadline deadline) throws SQLException {
+        descriptors.requireNotStillReached();
         try {
             return new ServerSession(
                     ServerSession.connect(url(method), properties),
@@ -75,7 +79,7 @@ final class PrivateSocket {
         } catch (SQLException e) {
             RefusedByServer refusal = RefusedByServer.in(e)
                     .or(() -> RefusedByServer.byAuthenticationRequest(e))
-                    .or(() -> blockedByLock(e))
+                    .or(() -> withoutAnswer(e))
                     .orElse(null);
             if (refusal != null) {
                 throw refusal;
@@ -84,9 +88,11 @@ final class PrivateSocket {
         }
     }
 
-    private Optional<RefusedByServer> blockedByLock(SQLException e) {
+    private Optional<RefusedByServer> withoutAnswer(SQLException e) {
         boolean isAnswered = e instanceof PSQLException serverError && serverError.getServerErrorMessage() != null;
-        return isAnswered ? Optional.empty() : new LockedLogins(files, files.socket(port)).refusal();
+        return isAnswered
+                ? Optional.empty()
+                : descriptors.refusal().or(new LockedLogins(files, files.socket(port))::refusal);
     }
 
     /**

@@ -75,10 +75,10 @@ public final class RefusedByServer extends SQLException {
     }
 
     /**
-     * Returns the rejection for a postmaster that could not fork a backend. The postmaster sends only a message in that
-     * case, with no SQLSTATE.
+     * Returns the rejection for a postmaster that could not fork a backend, or has no file descriptor for it. The postmaster
+     * sends no SQLSTATE in these cases.
      */
-    static RefusedByServer forkFailed(String message) {
+    static RefusedByServer byShortage(String message) {
         return new RefusedByServer(message, NO_PROCESS, false, Optional.of(HostFault.RESOURCES));
     }
 

@@ -13,6 +13,7 @@ import io.quorate.agent.core.observation.CrashPolicy.Action;
 import io.quorate.agent.core.observation.DetectorResult;
 import io.quorate.agent.core.observation.GuardView;
 import io.quorate.agent.core.observation.LeaseView;
+import io.quorate.agent.core.observation.LoginRepair;
 import io.quorate.agent.core.observation.NodeMemory;
 import io.quorate.agent.core.observation.NodeView;
 import io.quorate.agent.core.observation.Observations;
@@ -183,6 +184,7 @@ class CrashRulesTest {
                 Optional.empty(),
                 Optional.empty(),
                 history,
+                LoginRepair.NONE,
                 0,
                 Optional.empty(),
                 Optional.empty(),

@@ -115,6 +115,7 @@ final class FactSpace {
             visitEager(visitor);
             visitCrashed(renewals, visitor);
             visitPort(visitor);
+            visitFailingLogins(visitor);
             visitCascading(others, visitor);
             visitPaused(others, visitor);
         }
@@ -148,6 +149,18 @@ final class FactSpace {
                             .with(Renewal.NOT_DUE, Receiver.CUT, Lineage.NOT_TOLD, unfinished));
                 }
             }
+        }
+
+        private void visitFailingLogins(Consumer<NodeFacts> visitor) {
+            FactSet failing = FactSet.of(Fact.LOGINS_FAIL, Fact.FENCE_STANDS)
+                    .with(Fact.PAUSED, standing == Standing.MINE_PAUSED)
+                    .with(Fact.PROMOTION_RECORDED, standing.isMine())
+                    .with(Fact.PRIMARY_RECORDED, standing == Standing.OTHERS);
+            List<Fact> besides = standing.isMine()
+                    ? List.of(Fact.LOGINS_FAIL, Fact.HANDOVER_ASKED)
+                    : List.of(Fact.LOGINS_FAIL, Fact.PAUSED, Fact.IN_MAINTENANCE);
+            besides.forEach(fact ->
+                    visitor.accept(with(Renewal.NOT_DUE, Receiver.CUT, Lineage.NOT_TOLD, failing.with(fact, true))));
         }
 
         private void visitPort(Consumer<NodeFacts> visitor) {

@@ -376,6 +376,17 @@ class NodeRulesExhaustiveTest {
     }
 
     @Test
+    void failing_logins_stop_only_a_running_server_and_never_in_a_pause_in_maintenance_or_during_a_switchover() {
+        everywhere((facts, action) -> action != NodeAction.STOP_FOR_REPAIR
+                || (facts.is(Fact.LOGINS_FAIL)
+                        && facts.server() != Server.DOWN
+                        && facts.isPrimary() == facts.standing().isMine()
+                        && !facts.is(Fact.PAUSED)
+                        && !facts.is(Fact.IN_MAINTENANCE)
+                        && !facts.is(Fact.HANDOVER_ASKED)));
+    }
+
+    @Test
     void a_removed_node_kills_its_server_and_starts_no_operation() {
         everywhere((facts, action) -> facts.standing() != Standing.NO_MEMBER
                 || facts.is(Fact.STOPPING)

@@ -22,6 +22,7 @@ class NodeRulesSampleTest extends NodeRulesExhaustiveTest {
             Fact.RECENT_FAILOVER,
             Fact.DEMOTING,
             Fact.HISTORY_REJECTED,
+            Fact.LOGINS_FAIL,
             Fact.PORT_CLOSED);
 
     private static final List<NodeFacts> SAMPLE = sample();

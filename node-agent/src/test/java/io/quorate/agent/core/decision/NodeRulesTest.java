@@ -127,6 +127,9 @@ class NodeRulesTest {
         assertRule("N57", STANDBY.with(Fact.QUESTION_DUE));
         assertRule("N79", STANDBY.with(Fact.BLOCKS_CLIENTS));
         assertRule("N80", STANDBY.with(Fact.PORT_CLOSED));
+        assertRule("N96", STANDBY.with(Fact.LOGINS_FAIL));
+        assertRule("N96", STANDBY.with(Server.REFUSING, Receiver.ELSEWHERE, Fact.LOGINS_FAIL));
+        assertRule("N67", STANDBY.with(Fact.LOGINS_FAIL, Fact.DOUBTED));
     }
 
     @Test
