@@ -142,7 +142,6 @@ class FailingLoginsIT {
         assertThat(check.exitCode()).as(check.output()).isEqualTo(2);
         assertThat(check.output()).contains(code.summary());
         ProgramRun status = cluster.run("clusterctl", "status");
-        System.out.println(status.output());
         assertThat(status.exitCode()).isNotZero();
         assertThat(status.output()).contains(hint).doesNotContain("max_connections");
         assertThat(cluster.run("clusterctl", "wait", "--for", "healthy", "--timeout", "2s")

@@ -19,7 +19,7 @@ import java.util.function.LongSupplier;
  * report their logins, so this one opens a session only after a failure, or when they have opened none for a while.
  *
  * <p>Its sessions override the preloaded session libraries and the login event triggers, so a cause that every node shares through the
- * configuration or the catalog is never found here. This class is thread-safe, but only one thread may call {@link #poll}.
+ * configuration or the catalog is never found here. This class is thread-safe.
  */
 public final class LoginCheck {
     /** How long every login must have failed before the fault is reported. */
@@ -45,7 +45,10 @@ public final class LoginCheck {
     private final Login login;
     private final LongSupplier nanoTime;
     private Optional<Outage> outage = Optional.empty();
-    private long successes;
+
+    /** Counts the events after which the failures of an attempt that is still running no longer count. */
+    private long resets;
+
     private long nextAttempt;
     private long nextShortageDefect;
 
@@ -81,30 +84,32 @@ public final class LoginCheck {
 
     /** Records that the server has accepted a new session. */
     public synchronized void succeeded() {
-        successes++;
+        resets++;
         endOutage(AFTER_SUCCESS);
     }
 
-    /** Records that a new session failed. If the host may be the cause, the next {@link #poll} tries the other databases. */
+    /** Records that a new session failed. Unless that database is the cause, the next {@link #poll} tries the other databases. */
     public synchronized void failed(SQLException failure) {
-        if (outage.isEmpty() && HostFault.of(failure).isPresent()) {
+        if (outage.isEmpty() && !isClosedOrMissing(failure)) {
             nextAttempt = nanoTime.getAsLong();
         }
     }
 
     /** Forgets the failures, because the server has stopped or is left to the operator. */
     public synchronized void forgetServer() {
+        resets++;
         endOutage(Duration.ZERO);
     }
 
     /** Tries to log in if that is due. */
     public void poll() {
-        long successesBefore;
+        long resetsBefore;
         synchronized (this) {
             if (nanoTime.getAsLong() - nextAttempt < 0) {
                 return;
             }
-            successesBefore = successes;
+            nextAttempt = nanoTime.getAsLong() + LOGIN_LIMIT.toNanos();
+            resetsBefore = resets;
         }
         List<SQLException> faults = new ArrayList<>();
         for (String database : databases) {
@@ -117,12 +122,12 @@ public final class LoginCheck {
                     faults.add(failure);
                 } else if (!isClosedOrMissing(failure)) {
                     // A timeout, a rule or a full server hides whether a login would work.
-                    record(List.of(), successesBefore);
+                    record(List.of(), resetsBefore);
                     return;
                 }
             }
         }
-        record(faults, successesBefore);
+        record(faults, resetsBefore);
     }
 
     private static boolean isClosedOrMissing(SQLException failure) {
@@ -131,11 +136,11 @@ public final class LoginCheck {
                 .isPresent();
     }
 
-    private synchronized void record(List<SQLException> faults, long successesBefore) {
+    private synchronized void record(List<SQLException> faults, long resetsBefore) {
         Optional<HostFault> fault = faults.stream().findFirst().flatMap(HostFault::of);
         // A damaged file of the only database that could be tried says nothing about the other databases.
         boolean isOneDatabase = fault.equals(Optional.of(HostFault.CATALOG)) && faults.size() == 1;
-        if (fault.isEmpty() || isOneDatabase || successes != successesBefore) {
+        if (fault.isEmpty() || isOneDatabase || resets != resetsBefore) {
             endOutage(AFTER_SUCCESS);
             return;
         }

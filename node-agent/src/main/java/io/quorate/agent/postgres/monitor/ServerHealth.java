@@ -129,7 +129,13 @@ public final class ServerHealth implements AutoCloseable {
 
     private boolean checkFitness() throws IOException, InterruptedException {
         Optional<String> server = serverToVisit();
-        return server.isEmpty() || fitness.run(server.get(), reportedDefects);
+        if (server.isEmpty()) {
+            return true;
+        }
+        boolean isIdle = fitness.run(server.get(), reportedDefects);
+        // A failed visit must not wait for the next poll, which can be 10 s away.
+        logins.poll();
+        return isIdle && logins.isIdle();
     }
 
     private Optional<String> serverToVisit() {
