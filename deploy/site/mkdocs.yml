@@ -100,6 +100,7 @@ nav:
       - repair/raft-log.md
       - repair/lost-majority.md
       - repair/paused-primary.md
+      - repair/missing-volume.md
       - repair/table-files.md
       - repair/retained-data.md
   - Reference:

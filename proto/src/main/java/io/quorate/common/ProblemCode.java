@@ -276,6 +276,12 @@ public enum ProblemCode {
     DATA_UNMANAGED(ProblemSeverity.NODE, "the data directory does not belong to this cluster", Hints.AGENT_LOG),
     DATA_DIRECTORY_MOVED(
             ProblemSeverity.NODE, "the data directory was moved while PostgreSQL was running", Hints.AGENT_LOG),
+    VOLUME_MISSING(
+            ProblemSeverity.NODE,
+            "a volume that the data needs is not mounted",
+            Hint.of(
+                    "mount the volume on NODE, and the agent continues by itself; to give the volume up, run 'clusterctl reinit NODE'",
+                    "clusterctl reinit NODE")),
     INCARNATION_UNKNOWN(
             ProblemSeverity.NODE, "could not determine the incarnation of the data directory", Hints.AGENT_LOG),
     TIMELINE_UNKNOWN(

@@ -8,7 +8,9 @@ import io.quorate.agent.os.Programs;
 import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.HttpsCertificate;
 import io.quorate.agent.pki.IdentityException;
+import io.quorate.agent.postgres.datadir.NeededVolumes;
 import io.quorate.agent.postgres.datadir.PostgresPrograms;
+import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.format.MajorVersions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -190,7 +192,14 @@ public final class StartChecks {
                     "user: the agent runs as root, but PostgreSQL cannot run as root. Start the agent as the user that owns "
                             + postgres.data() + " (usually postgres)");
         }
-        failures.addAll(new DataDirectoryChecks(postgres, machine).run());
+        List<String> ofData = new DataDirectoryChecks(postgres, machine).run();
+        // An empty mount point usually belongs to root. The agent must start anyway, to vote and to wait for the
+        // volume.
+        ServerFiles files = new ServerFiles(
+                postgres.data().toAbsolutePath(), config.directories().postgres());
+        if (!ofData.isEmpty() && !NeededVolumes.isDataUnmounted(files)) {
+            failures.addAll(ofData);
+        }
         binaries(postgres);
     }
 

@@ -2,6 +2,7 @@ package io.quorate.agent.simulation;
 
 import io.quorate.agent.core.observation.DataDirectory;
 import io.quorate.agent.core.observation.FlushedWal;
+import io.quorate.agent.core.observation.VolumeState;
 import io.quorate.agent.core.server.PromiseInMemory;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Incarnation;
@@ -13,6 +14,8 @@ final class Disk {
     DataDirectory directory = DataDirectory.EMPTY;
     Optional<Long> systemIdentifier = Optional.empty();
     Optional<Incarnation> incarnation = Optional.empty();
+
+    VolumeState volumes = VolumeState.COMPLETE;
 
     /** True if the current incarnation began because the agent had detected lost WAL. */
     boolean isMarkedDamaged;

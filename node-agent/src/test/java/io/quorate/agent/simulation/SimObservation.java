@@ -41,7 +41,8 @@ final class SimObservation {
                 Optional.empty(),
                 answers && server.admitsClients(),
                 isPrimary && server.writesHang() && world.isHangNoticed(server.node),
-                "15");
+                "15",
+                disk.volumes);
     }
 
     private static Optional<WalPosition> position(SimPostgres server, boolean answers) {

@@ -5,6 +5,7 @@ import io.quorate.agent.core.observation.ServerObservation;
 import io.quorate.agent.core.observation.ServerProcess;
 import io.quorate.agent.core.observation.UpstreamAnswer;
 import io.quorate.agent.core.observation.UpstreamAnswer.Verdict;
+import io.quorate.agent.core.observation.VolumeState;
 import io.quorate.agent.core.server.ActionResult;
 import io.quorate.agent.core.server.PostgresServer;
 import io.quorate.agent.core.server.PromiseInMemory;
@@ -364,6 +365,7 @@ public final class SimServerPort implements PostgresServer {
             return ActionResult.failed(what + ": " + from.node() + " went away");
         }
         disk.copy(source.get().disk, world.nextIncarnation(server.node));
+        disk.volumes = VolumeState.COMPLETE;
         return ActionResult.done();
     }
 

@@ -66,7 +66,7 @@ public final class CrashRules {
             // An operation on a server that refuses connections fails within seconds, and the lease is not renewed
             // afterwards.
             case REFUSING -> false;
-            case NO_DATA, UNFINISHED, FOREIGN, REFUSING_PRIMARY, STALLED, PRIMARY, SLOW_PRIMARY -> false;
+            case NO_DATA, NO_VOLUME, UNFINISHED, FOREIGN, REFUSING_PRIMARY, STALLED, PRIMARY, SLOW_PRIMARY -> false;
         };
     }
 

@@ -94,6 +94,9 @@ public final class Eligibility {
      */
     public static Optional<Remark> localObstacle(ServerObservation server, ClusterState state) {
         Optional<Long> systemIdentifier = state.systemIdentifier();
+        if (server.awaitsVolume()) {
+            return Optional.of(MissingVolumes.obstacle(server.volumes()));
+        }
         if (server.systemIdentifier()
                 .filter(state.previousSystemIdentifiers()::contains)
                 .isPresent()) {

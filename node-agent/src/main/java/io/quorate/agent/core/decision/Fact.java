@@ -62,7 +62,9 @@ public enum Fact {
     DATA_UNUSABLE(
             Scope.OTHER_NODES_DOWN,
             "PostgreSQL exited at each of its recent starts because of a problem with its data",
-            (view, sync) -> view.memory().isDataUnusable() && view.server().process() == ServerProcess.DOWN),
+            (view, sync) -> view.memory().isDataUnusable()
+                    && view.server().process() == ServerProcess.DOWN
+                    && !view.server().awaitsVolume()),
     /** This node was the primary a moment ago, and the other nodes do not need it to complete the change of primary. */
     START_CAN_WAIT(Scope.OTHER_NODES_DOWN, "", (view, sync) -> DeferredStart.applies(view)),
     /**
@@ -161,6 +163,7 @@ public enum Fact {
             "the interrupted rewind can be resumed",
             (view, sync) -> view.memory().canResumeRewind()
                     && view.server().dataDirectory() == DataDirectory.UNFINISHED
+                    && !view.server().awaitsVolume()
                     && (view.server().process() == ServerProcess.DOWN || NodeFactsReader.isRecoveringFromRewind(view))),
     FENCE_STANDS(Scope.EVERYBODY, "", (view, sync) -> view.server().isFenceRaised()),
     ADMITS_CLIENTS(Scope.HOLDER, "", (view, sync) -> view.server().admitsClients()),

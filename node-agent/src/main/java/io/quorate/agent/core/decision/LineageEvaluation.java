@@ -5,6 +5,7 @@ import io.quorate.agent.core.observation.NodeView;
 import io.quorate.agent.core.observation.ServerProcess;
 import io.quorate.agent.core.observation.UpstreamAnswer;
 import io.quorate.agent.core.observation.UpstreamAnswer.Verdict;
+import io.quorate.agent.core.observation.VolumeState;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.Timeline;
@@ -31,7 +32,23 @@ final class LineageEvaluation {
         if (LostWal.isDamaged(view) || LostWal.wasPromotedAfterLoss(view) || LastCopy.hasAmbiguousTimeline(view)) {
             return Lineage.DAMAGED;
         }
-        return LostWal.lossyPromotion(view).isPresent() ? Lineage.LOST_BY_PRIMARY : ofTimeline(view);
+        if (LostWal.lossyPromotion(view).isPresent()) {
+            return Lineage.LOST_BY_PRIMARY;
+        }
+        return needsVolumeOfPrimary(view) ? Lineage.DAMAGED : ofTimeline(view);
+    }
+
+    /** Returns true if a disk of this node was replaced. A primary that lacks a volume too may have even less of the data. */
+    private static boolean needsVolumeOfPrimary(NodeView view) {
+        VolumeState volumes = view.server().volumes();
+        return volumes.isReplaced()
+                && !volumes.isAwaited()
+                && FactEvaluation.isPrimaryUp(view)
+                && view.state()
+                        .followed()
+                        .map(primary -> view.others().get(primary.holder()))
+                        .filter(seen -> MissingVolumes.lacksVolume(seen.status()))
+                        .isEmpty();
     }
 
     /** Compares the timeline histories, regardless of whether a node has lost WAL. */

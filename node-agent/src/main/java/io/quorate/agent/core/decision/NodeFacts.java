@@ -41,7 +41,7 @@ public record NodeFacts(
             // This server cannot be promoted, so another node should get the lease soon.
             case REFUSING -> work == Work.BUSY;
             case REFUSING_PRIMARY, SLOW_PRIMARY, SLOW_STANDBY -> true;
-            case NO_DATA, UNFINISHED, DOWN, STARTING, STANDBY, PRIMARY -> true;
+            case NO_DATA, NO_VOLUME, UNFINISHED, DOWN, STARTING, STANDBY, PRIMARY -> true;
         };
     }
 
@@ -85,7 +85,7 @@ public record NodeFacts(
     /** Returns true if no process in the data directory can write, either now or when it becomes responsive again. */
     boolean isReadOnly() {
         boolean isReadOnlyNow = switch (server) {
-            case NO_DATA, UNFINISHED, FOREIGN, DOWN -> true;
+            case NO_DATA, NO_VOLUME, UNFINISHED, FOREIGN, DOWN -> true;
             case STANDBY -> is(Fact.FENCE_STANDS);
             case STARTING, SILENT, HUNG, DISPLACED, REFUSING, REFUSING_PRIMARY, STALLED, PRIMARY -> false;
             // An old response proves nothing, because the standby may have been promoted since.
@@ -100,7 +100,7 @@ public record NodeFacts(
 
     /** Returns true if there is no complete data directory in which a server could be started. */
     boolean hasNoUsableData() {
-        return server == Server.NO_DATA || server == Server.UNFINISHED;
+        return server == Server.NO_DATA || server == Server.NO_VOLUME || server == Server.UNFINISHED;
     }
 
     /** Returns true if the data directory is not managed by this agent or belongs to another cluster. */
@@ -121,6 +121,7 @@ public record NodeFacts(
         return is(Fact.FAILED)
                 || isForeign()
                 || hasOtherSystemIdentifier()
+                || server == Server.NO_VOLUME
                 || (hasNoUsableData() && identity != Identity.NONE_RECORDED);
     }
 
@@ -201,6 +202,8 @@ public record NodeFacts(
     /** The combined state of the data directory and the PostgreSQL server, which determines what can be done next. */
     public enum Server {
         NO_DATA,
+        /** The server is down, and a volume that its data needs is not mounted. */
+        NO_VOLUME,
         /** A clone, rewind or initdb has not finished. */
         UNFINISHED,
         /**
@@ -289,7 +292,7 @@ public record NodeFacts(
          * needs.
          */
         WAL_GONE,
-        /** This node has lost flushed WAL, so its data pages may be newer than its WAL. */
+        /** This node has lost flushed WAL, so its data pages may be newer than its WAL, or has lost the contents of a volume. */
         DAMAGED,
         /** The WAL has diverged because a primary lost flushed WAL, of which this node may have the last copy. */
         LOST_BY_PRIMARY

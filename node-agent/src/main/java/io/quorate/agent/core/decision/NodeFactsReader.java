@@ -124,6 +124,9 @@ public final class NodeFactsReader {
         if (!standing.isMine() && isRecoveringFromRewind(view)) {
             return Server.UNFINISHED;
         }
+        if (seen.awaitsVolume()) {
+            return Server.NO_VOLUME;
+        }
         boolean isMissing = seen.dataDirectory() != DataDirectory.PRESENT;
         return switch (seen.process()) {
             case DOWN -> isMissing ? withoutData(seen.dataDirectory()) : Server.DOWN;

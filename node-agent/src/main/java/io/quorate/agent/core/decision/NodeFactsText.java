@@ -73,6 +73,7 @@ public final class NodeFactsText {
     private static String server(Server server) {
         return switch (server) {
             case NO_DATA -> "there is no data directory";
+            case NO_VOLUME -> "a volume that the data needs is not mounted";
             case UNFINISHED -> "a clone, rewind or initdb has not finished";
             case FOREIGN -> "the data directory contains data that does not belong to the cluster";
             case DOWN -> "PostgreSQL is down";
@@ -94,7 +95,7 @@ public final class NodeFactsText {
         return switch (facts.lineage()) {
             case DIVERGED -> "this node's WAL has diverged from the primary's timeline history";
             case WAL_GONE -> "the primary has removed WAL that this node still needs";
-            case DAMAGED -> "this node has lost flushed WAL";
+            case DAMAGED -> "this node has lost flushed WAL or the contents of a volume";
             case LOST_BY_PRIMARY -> "this node has WAL that a primary flushed and then lost";
             case NOT_TOLD, IN_LINE ->
                 switch (facts.receiver()) {

@@ -120,6 +120,14 @@ public final class NodeRules {
                             && facts.identity() == Identity.SAME,
                     NodeAction.REOPEN_PORT));
 
+    /** This rule precedes all that write to the data directory. With a requested clone, the operator gives up the volume. */
+    private static final NodeRule VOLUME = new NodeRule(
+            "N91",
+            "a volume that the data needs is not mounted: wait for it, unless an operator requested a new clone and no election needs this node",
+            facts -> facts.server() == Server.NO_VOLUME
+                    && !(facts.request() == ServerRequest.REINIT && StandbyRules.mayReplaceData(facts)),
+            NodeAction.WAIT);
+
     /** This rule precedes those that start the server, which may fail forever, and those that leave foreign data alone. */
     private static final NodeRule RESTORE = new NodeRule(
             "N90",
@@ -141,7 +149,7 @@ public final class NodeRules {
                     PauseRules.PAUSED,
                     List.of(DETACHED),
                     MAINTENANCE,
-                    List.of(RESTORE),
+                    List.of(VOLUME, RESTORE),
                     PORT,
                     HolderRules.RULES,
                     StandbyRules.RULES,

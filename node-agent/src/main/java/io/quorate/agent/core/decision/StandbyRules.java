@@ -67,7 +67,7 @@ final class StandbyRules {
                     NodeAction.CLONE),
             new NodeRule(
                     "N77",
-                    "this node has lost flushed WAL, so a rewind could not repair its data, and no election needs this node: make a new clone",
+                    "this node has lost flushed WAL or the contents of a volume, so a rewind could not repair its data, and no election needs this node: make a new clone",
                     facts -> facts.lineage() == Lineage.DAMAGED && mayReplaceData(facts),
                     NodeAction.CLONE),
             new NodeRule(
@@ -179,7 +179,7 @@ final class StandbyRules {
     private StandbyRules() {}
 
     /** Returns true if there is a primary to copy from, and no election would need the promise of the present data. */
-    private static boolean mayReplaceData(NodeFacts facts) {
+    static boolean mayReplaceData(NodeFacts facts) {
         return facts.is(Fact.PRIMARY_UP) && !facts.is(Fact.COUNTED);
     }
 

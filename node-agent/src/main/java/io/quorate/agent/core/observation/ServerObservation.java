@@ -44,7 +44,76 @@ public record ServerObservation(
         Optional<String> replayDelay,
         boolean admitsClients,
         boolean writesHang,
-        String version) {
+        String version,
+        VolumeState volumes) {
+
+    /** Creates an observation without a missing volume. */
+    public ServerObservation(
+            DataDirectory dataDirectory,
+            ServerProcess process,
+            Optional<Long> postmaster,
+            Optional<Long> systemIdentifier,
+            Optional<Incarnation> incarnation,
+            Optional<WalPosition> position,
+            Optional<Lsn> replayLsn,
+            ReceiverState receiver,
+            boolean isLocalReplayFinished,
+            Epoch epoch,
+            Replication replication,
+            boolean isFenceRaised,
+            boolean isReplayPaused,
+            Optional<String> replayDelay,
+            boolean admitsClients,
+            boolean writesHang,
+            String version) {
+        this(
+                dataDirectory,
+                process,
+                postmaster,
+                systemIdentifier,
+                incarnation,
+                position,
+                replayLsn,
+                receiver,
+                isLocalReplayFinished,
+                epoch,
+                replication,
+                isFenceRaised,
+                isReplayPaused,
+                replayDelay,
+                admitsClients,
+                writesHang,
+                version,
+                VolumeState.COMPLETE);
+    }
+
+    /** Adds the state of the volumes. Data on a volume that is not mounted counts as present, because it may be the only copy. */
+    public ServerObservation withVolumes(VolumeState state) {
+        return new ServerObservation(
+                state.isAwaited() && dataDirectory == DataDirectory.EMPTY ? DataDirectory.PRESENT : dataDirectory,
+                process,
+                postmaster,
+                systemIdentifier,
+                incarnation,
+                position,
+                replayLsn,
+                receiver,
+                isLocalReplayFinished,
+                epoch,
+                replication,
+                isFenceRaised,
+                isReplayPaused,
+                replayDelay,
+                admitsClients,
+                writesHang,
+                version,
+                state);
+    }
+
+    /** Returns true if the server is down, and must not be started until a volume is mounted. */
+    public boolean awaitsVolume() {
+        return process == ServerProcess.DOWN && volumes.isAwaited();
+    }
 
     /**
      * Combines the file state in this observation with an earlier response of a server that is now slow to respond. The

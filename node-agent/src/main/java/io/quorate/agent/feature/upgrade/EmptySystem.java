@@ -36,7 +36,7 @@ final class EmptySystem {
     void create(ServerSession present, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         Path directory = context.files().upgrading();
-        CloneLayout layout = CloneLayout.of(context.files(), context.settings(), List.of());
+        CloneLayout layout = CloneLayout.of(context, List.of());
         layout.createDirectories(context.writer());
         context.writer().makeDirectory(directory);
         List<Optional<String>> template = present.row(TEMPLATE);

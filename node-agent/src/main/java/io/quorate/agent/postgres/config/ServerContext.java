@@ -8,6 +8,7 @@ import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.os.ServerProcesses;
 import io.quorate.agent.postgres.datadir.DataIncarnation;
 import io.quorate.agent.postgres.datadir.LatestClusterState;
+import io.quorate.agent.postgres.datadir.NeededVolumes;
 import io.quorate.agent.postgres.datadir.PostgresPrograms;
 import io.quorate.agent.postgres.datadir.Problems;
 import io.quorate.agent.postgres.datadir.ServerFiles;
@@ -44,6 +45,7 @@ public record ServerContext(
         ServerProcesses processes,
         Problems problems,
         DataIncarnation incarnation,
+        NeededVolumes volumes,
         TlsAcceptance tlsAcceptance,
         LatestClusterState cluster) {
 
@@ -79,6 +81,7 @@ public record ServerContext(
                 processes,
                 problems,
                 new DataIncarnation(files, writer, rejoin, problems),
+                new NeededVolumes(files, writer, rejoin),
                 new TlsAcceptance(),
                 cluster);
     }

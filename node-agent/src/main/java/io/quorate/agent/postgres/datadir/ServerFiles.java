@@ -215,6 +215,11 @@ public record ServerFiles(Path data, Path state) {
         return logDirectory().resolve("postgresql.log");
     }
 
+    /** Returns the record of the mount points that the data needs. */
+    public Path volumes() {
+        return state.resolve("volumes");
+    }
+
     /** Returns the record of the known damage to table and index files. */
     public Path damage() {
         return state.resolve("damage.txt");

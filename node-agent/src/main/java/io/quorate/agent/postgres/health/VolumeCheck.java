@@ -5,12 +5,14 @@ import io.quorate.agent.core.observation.HealthIssue;
 import io.quorate.agent.os.DataVolumes;
 import io.quorate.agent.os.Volume;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.NeededDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -101,12 +103,27 @@ final class VolumeCheck {
 
     private List<Volume> volumes(Set<Long> seenDevices) throws IOException {
         List<Volume> volumes = new ArrayList<>();
-        for (Path directory : DataVolumes.of(context.files().data()).values()) {
-            Volume volume = Volume.of(directory);
+        for (Map.Entry<String, Path> directory :
+                DataVolumes.of(context.files().data()).entrySet()) {
+            if (isMissing(directory.getKey(), directory.getValue())) {
+                continue;
+            }
+            Volume volume = Volume.of(directory.getValue());
             if (seenDevices.add(volume.device())) {
                 volumes.add(volume);
             }
         }
         return volumes;
+    }
+
+    /**
+     * Returns true if the directory would be measured or written below the mount point of a missing volume. A tablespace is read again,
+     * because the last check of the volumes may be a few seconds old, and does not report a dropped one.
+     */
+    private boolean isMissing(String purpose, Path path) {
+        NeededDirectory directory = new NeededDirectory(purpose, path);
+        return context.volumes().missing().stream()
+                        .anyMatch(fault -> fault.directory().purpose().equals(purpose))
+                || (directory.tablespaceOid().isPresent() && !directory.hasTablespaceFiles());
     }
 }

@@ -177,6 +177,7 @@ public final class ServerStart {
 
     private Process launchFenced(boolean isLogPlain, Optional<String> libraries) throws OperationFailed {
         Process process = context.programs().startServer(isLogPlain, libraries);
+        context.volumes().noteRunning();
         passphrase = Optional.of(new PassphraseCommand(process.toHandle(), PassphraseCommand.TIMEOUT));
         LOG.atInfo()
                 .addKeyValue("node", context.settings().node())
@@ -386,6 +387,7 @@ public final class ServerStart {
     }
 
     private void prepareFiles(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        context.volumes().requireMounted();
         context.fence().restore();
         ControlData control = readControl(deadline);
         context.history().removeOrphans(control.checkpoint().timeline());

@@ -422,14 +422,20 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
             if (request.isPresent()) {
                 new ProgramCheck(context).require();
             }
-            beginChange();
-            Upstream primary = Upstream.of(cluster.state(), cluster.statuses());
-            if (request.isPresent()) {
-                // The operator has asked for a new copy, perhaps because the standby's files are damaged.
-                standbyUpgrade.finishInterruptedSwap(primary);
-            }
-            if (request.isPresent() || !standbyUpgrade.tryUpgrade(primary)) {
-                rebuilds.run(cluster, request, stallLimit, onStart);
+            context.volumes().setGivingUp(request.isPresent());
+            try {
+                beginChange();
+                Upstream primary = Upstream.of(cluster.state(), cluster.statuses());
+                if (request.isPresent()) {
+                    // The operator has asked for a new copy, perhaps because the standby's files are damaged.
+                    standbyUpgrade.finishInterruptedSwap(primary);
+                }
+                if (request.isPresent() || !standbyUpgrade.tryUpgrade(primary)) {
+                    rebuilds.run(cluster, request, stallLimit, onStart);
+                    context.volumes().renew();
+                }
+            } finally {
+                context.volumes().setGivingUp(false);
             }
         }));
     }
@@ -455,6 +461,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     }
 
     private void beginChange() throws IOException, OperationNotStarted, InterruptedException {
+        context.volumes().requireMounted();
         own.acquire();
         catchUp.stop();
         isNoProgramLeft = false;

@@ -50,6 +50,7 @@ public final class ServerHealth implements AutoCloseable {
     private final ServerContext context;
     private final LongSupplier nanoTime;
     private final KnownDamage damage;
+    private final VolumeMonitor volumes;
     private final LoginCheck logins;
     private final FitnessCheck fitness;
     private final TaskRunner fitnessTask = new TaskRunner(Task.FITNESS, this::checkFitness);
@@ -67,6 +68,7 @@ public final class ServerHealth implements AutoCloseable {
         this.context = context;
         this.nanoTime = nanoTime;
         this.damage = new KnownDamage(context);
+        this.volumes = new VolumeMonitor(context, nanoTime);
         this.logins = new LoginCheck(context, nanoTime);
         this.fitness = new FitnessCheck(context, nanoTime, logins);
         this.probe = new HealthProbe(context, damage, nanoTime);
@@ -81,6 +83,7 @@ public final class ServerHealth implements AutoCloseable {
      * @param mayConnect false while the agent must leave the server to the operator
      */
     public void poll(boolean mayConnect) {
+        volumes.poll();
         try {
             Optional<String> running = mayConnect ? runningServer() : Optional.empty();
             if (running.isEmpty() || !running.equals(serverRun)) {
@@ -236,7 +239,7 @@ public final class ServerHealth implements AutoCloseable {
     public HealthReport report() {
         Result result = latest;
         HealthReport report = result.report()
-                .withFitness(fitness.latest(reportedDefects).and(logins.defects()))
+                .withFitness(fitness.latest(reportedDefects).and(logins.defects()).and(volumes.defects()))
                 .and(logins.issues())
                 .and(lowSpace)
                 .and(damaged)

@@ -4,6 +4,7 @@ import io.quorate.agent.core.observation.DataDirectory;
 import io.quorate.agent.core.observation.ReceiverState;
 import io.quorate.agent.core.observation.ServerObservation;
 import io.quorate.agent.core.observation.ServerProcess;
+import io.quorate.agent.core.observation.VolumeState;
 import io.quorate.agent.os.LockFile;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionObservation;
@@ -97,16 +98,27 @@ final class ServerObservationReader {
             if (foreignReason.isPresent()) {
                 return facts.with(ServerProcess.FOREIGN, Optional.empty(), Optional.empty(), ReceiverState.STOPPED);
             }
-            Optional<WalPosition> position =
-                    facts.dataDirectory() == DataDirectory.PRESENT ? control.endOfWal(deadline) : Optional.empty();
-            return facts.with(ServerProcess.DOWN, Optional.empty(), position, ReceiverState.STOPPED);
+            return observeStoppedServer(deadline);
         }
+        context.volumes().noteRunning();
         if (postmaster.isEmpty()) {
             slow.forget();
             return facts.with(ServerProcess.UNRESPONSIVE, postmaster, Optional.empty(), UNKNOWN_RECEIVER);
         }
         roleMigration.bringUpToDate(deadline);
-        return observeRunningServer(facts, postmaster.get(), generation, deadline);
+        return observeRunningServer(facts, postmaster.get(), generation, deadline)
+                .withVolumes(context.volumes().state());
+    }
+
+    /** Reads the files after the volumes, so that a volume that is mounted in between is not mistaken for an empty one. */
+    private ServerObservation observeStoppedServer(Deadline deadline) throws IOException, InterruptedException {
+        context.volumes().check();
+        VolumeState volumes = context.volumes().state();
+        DirectoryFacts facts = facts(deadline);
+        Optional<WalPosition> position =
+                facts.dataDirectory() == DataDirectory.PRESENT ? control.endOfWal(deadline) : Optional.empty();
+        return facts.with(ServerProcess.DOWN, Optional.empty(), position, ReceiverState.STOPPED)
+                .withVolumes(volumes);
     }
 
     private void forgetServer() {

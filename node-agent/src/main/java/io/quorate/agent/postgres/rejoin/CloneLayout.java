@@ -2,6 +2,8 @@ package io.quorate.agent.postgres.rejoin;
 
 import io.quorate.agent.core.server.ServerConfig;
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.os.Volume;
+import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.session.ServerSession;
@@ -31,6 +33,21 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
     private static final String CLONED = ".cloned-";
     private static final Pattern NAME = Pattern.compile("(.+)\\.cloned-[0-9]{8}T[0-9]{6}\\.[0-9]{3}Z");
 
+    /** Chooses the locations for new data of this server, and fails if one of their volumes is not mounted. */
+    public static CloneLayout of(ServerContext context, Collection<String> paths)
+            throws IOException, OperationNotStarted {
+        Optional<Path> walDirectory = context.settings().initdb().walDirectory();
+        List<Path> locations = new ArrayList<>(walDirectory.stream().toList());
+        paths.forEach(path -> locations.add(original(Path.of(path))));
+        context.volumes().requireMounted(locations);
+        return of(
+                context.files(),
+                context.settings().node().name(),
+                walDirectory,
+                paths,
+                context.volumes().mayRecreateWal());
+    }
+
     /**
      * Chooses the locations for a clone.
      *
@@ -44,12 +61,22 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
 
     static CloneLayout of(ServerFiles files, String node, Optional<Path> walDirectory, Collection<String> paths)
             throws IOException, OperationNotStarted {
+        return of(files, node, walDirectory, paths, false);
+    }
+
+    private static CloneLayout of(
+            ServerFiles files,
+            String node,
+            Optional<Path> walDirectory,
+            Collection<String> paths,
+            boolean mayRecreateWal)
+            throws IOException, OperationNotStarted {
         String suffix = CLONED + DataDirectorySwap.timestamp();
         Optional<Path> link = walLink(files);
         Optional<Path> wal = Optional.empty();
         // A link into the configured directory is followed, because a broken one shows that the volume is not mounted.
         if (link.isPresent() && walDirectory.map(link.get()::startsWith).orElse(true)) {
-            wal = Optional.of(newWalDirectory(link.get(), suffix));
+            wal = Optional.of(newWalDirectory(link.get(), suffix, mayRecreateWal));
         } else if (walDirectory.isPresent()) {
             wal = Optional.of(requireWalDirectory(walDirectory.get()).resolve(node + suffix));
         }
@@ -78,7 +105,18 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
      * Returns a new WAL directory next to the existing one. It is placed inside the existing one if that is the root of
      * its volume, or if the parent is not writable.
      */
-    private static Path newWalDirectory(Path target, String suffix) throws IOException, OperationNotStarted {
+    private static Path newWalDirectory(Path target, String suffix, boolean mayRecreate)
+            throws IOException, OperationNotStarted {
+        Matcher cloned = NAME.matcher(String.valueOf(target.getFileName()));
+        String name = (cloned.matches() ? cloned.group(1) : target.getFileName()) + suffix;
+        if (mayRecreate && !Files.isDirectory(target)) {
+            Path existing = Volume.existing(target);
+            if (!Files.isWritable(existing)) {
+                throw new OperationNotStarted("could not create the WAL directory in " + existing
+                        + ": make the PostgreSQL user its owner (chown)");
+            }
+            return target.resolveSibling(name);
+        }
         if (!Files.isDirectory(target)) {
             throw new OperationNotStarted(
                     "pg_wal is a symbolic link to " + target
@@ -88,8 +126,6 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
         boolean canUseSibling = parent != null
                 && Files.isWritable(parent)
                 && Files.getAttribute(parent, "unix:dev").equals(Files.getAttribute(target, "unix:dev"));
-        Matcher cloned = NAME.matcher(String.valueOf(target.getFileName()));
-        String name = (cloned.matches() ? cloned.group(1) : target.getFileName()) + suffix;
         return canUseSibling ? target.resolveSibling(name) : target.resolve(name);
     }
 
@@ -97,7 +133,7 @@ public record CloneLayout(Optional<Path> wal, Map<String, Path> tablespaces) {
      * Returns the path without the subdirectory that an earlier clone has added, because the primary may itself have
      * been a clone.
      */
-    private static Path original(Path location) {
+    public static Path original(Path location) {
         Path parent = location.getParent();
         boolean isOfClone = NAME.matcher(String.valueOf(location.getFileName())).matches();
         return isOfClone && parent != null ? parent : location;

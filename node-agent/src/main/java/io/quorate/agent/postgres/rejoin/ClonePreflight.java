@@ -73,7 +73,7 @@ final class ClonePreflight {
             if (DataDirectoryProbe.state(context.files(), context.rejoin()) == DataDirectory.PRESENT) {
                 primary.requireNoOtherSystem(system);
             }
-            CloneLayout layout = CloneLayout.of(context.files(), context.settings(), tablespaces.values());
+            CloneLayout layout = CloneLayout.of(context, tablespaces.values());
             if (reused.isPresent()) {
                 layout = layout.reusing(reused.get(), tablespaces);
             }

@@ -35,7 +35,7 @@ public final class Initialisation {
             throw new OperationFailed(
                     "initdb needs an empty directory, but " + context.files().data() + " is not empty");
         }
-        CloneLayout layout = CloneLayout.of(context.files(), context.settings(), List.of());
+        CloneLayout layout = CloneLayout.of(context, List.of());
         context.writer().makeDirectory(context.files().state());
         context.rejoin().begin(OPERATION);
         context.writer().makeDirectory(context.files().data());

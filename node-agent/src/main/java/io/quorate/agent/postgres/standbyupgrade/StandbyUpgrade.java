@@ -180,7 +180,7 @@ public final class StandbyUpgrade {
             }
             locations.put(oids.getKey(), LinkedDirectories.destination(link).toString());
         }
-        CloneLayout layout = CloneLayout.of(context.files(), context.settings(), locations.values());
+        CloneLayout layout = CloneLayout.of(context, locations.values());
         new IncompleteClone(context).begin(layout);
         Path links = fresh.resolve(ImageFormat.TABLESPACES);
         context.writer().makeDirectory(links);

@@ -98,6 +98,14 @@ class NodeRulesExhaustiveTest {
     }
 
     @Test
+    void only_a_requested_clone_writes_to_the_data_while_a_volume_is_not_mounted() {
+        everywhere((facts, action) -> facts.server() != Server.NO_VOLUME
+                || !action.isLong()
+                || action == NodeAction.STOP
+                || (action == NodeAction.CLONE && facts.request() == ServerRequest.REINIT));
+    }
+
+    @Test
     void a_restore_runs_only_on_request_and_never_on_the_lease_holder_or_a_writable_server() {
         everywhere((facts, action) -> action != NodeAction.RESTORE
                 || (facts.request() == ServerRequest.RESTORE

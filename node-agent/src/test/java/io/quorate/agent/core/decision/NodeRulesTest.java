@@ -133,6 +133,15 @@ class NodeRulesTest {
     }
 
     @Test
+    void a_node_waits_for_its_volume_until_an_operator_gives_it_up() {
+        assertRule("N91", STANDBY.with(Server.NO_VOLUME));
+        assertRule("N91", STANDBY_IN_ELECTION.with(Server.NO_VOLUME, ServerRequest.RESTORE));
+        assertRule("N14", ELECTED.with(Server.NO_VOLUME, Identity.NONE_RECORDED));
+        assertRule("N91", STANDBY.with(Server.NO_VOLUME, ServerRequest.REINIT, Fact.COUNTED));
+        assertRule("N41", STANDBY.with(Server.NO_VOLUME, ServerRequest.REINIT));
+    }
+
+    @Test
     void data_that_cannot_follow_the_primary_is_replaced_when_no_election_needs_it() {
         assertRule("N49", STANDBY.with(Lineage.DIVERGED));
         assertRule("N52", STANDBY.with(Lineage.DIVERGED, Fact.COUNTED));

@@ -1,5 +1,6 @@
 package io.quorate.agent.core.decision.operator;
 
+import io.quorate.agent.core.decision.MissingVolumes;
 import io.quorate.agent.core.decision.sync.StandbySelection;
 import io.quorate.agent.core.observation.ClusterView;
 import io.quorate.agent.core.observation.NodeState;
@@ -34,6 +35,8 @@ public final class CloneSources {
                 .filter(node -> !isPrimaryNear || !layout.areRemote(node, target))
                 .filter(node ->
                         !view.isDamaged(node) && refusal(view, target, node).isEmpty())
+                .filter(node ->
+                        view.fresh(node).filter(MissingVolumes::lacksVolume).isEmpty())
                 .sorted(Comparator.comparing((NodeId node) ->
                                 view.fresh(node).flatMap(NodeStatus::replayLsn).orElse(new Lsn(0)))
                         .reversed())

@@ -2,6 +2,7 @@ package io.quorate.agent.core.decision.operator;
 
 import io.quorate.agent.core.decision.Candidacy;
 import io.quorate.agent.core.decision.FormatPlan;
+import io.quorate.agent.core.decision.MissingVolumes;
 import io.quorate.agent.core.decision.Obstacle;
 import io.quorate.agent.core.decision.Wording;
 import io.quorate.agent.core.observation.ClusterView;
@@ -233,6 +234,10 @@ final class ClusterProblems {
                             ProblemCode.NO_LEASE_HOLDER,
                             LegacyText.NO_PRIMARY + ": the running server has not been adopted yet")
                     .withHint(Hint.of("this is expected, and that server still serves its clients")));
+        }
+        Optional<Hint> mount = obstacle.flatMap(blocked -> MissingVolumes.electionHint(view, blocked.hint()));
+        if (mount.isPresent()) {
+            return Stream.of(finding.withHint(mount.get()));
         }
         if (obstacle.isPresent()
                 && Candidacy.of(view).promises().isEmpty()

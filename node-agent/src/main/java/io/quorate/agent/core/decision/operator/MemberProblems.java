@@ -235,7 +235,9 @@ final class MemberProblems {
     }
 
     private static Finding notElectable(NodeId node, Remark reason) {
-        if (reason.code() == ProblemCode.ADOPTION_WAITING || LostWal.isObstacle(reason)) {
+        if (reason.code() == ProblemCode.ADOPTION_WAITING
+                || reason.code() == ProblemCode.VOLUME_MISSING
+                || LostWal.isObstacle(reason)) {
             return Finding.of(node, reason);
         }
         Finding finding = Finding.of(node, ProblemCode.NOT_ELECTABLE, LegacyText.CANNOT_TAKE_OVER + reason.text());

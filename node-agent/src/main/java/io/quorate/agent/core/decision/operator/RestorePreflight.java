@@ -4,6 +4,7 @@ import static io.quorate.agent.core.decision.operator.ClusterConditions.when;
 
 import io.quorate.agent.core.decision.Candidacy;
 import io.quorate.agent.core.decision.Eligibility;
+import io.quorate.agent.core.decision.MissingVolumes;
 import io.quorate.agent.core.observation.ClusterView;
 import io.quorate.agent.core.observation.DataDirectory;
 import io.quorate.common.Hint;
@@ -41,11 +42,19 @@ public final class RestorePreflight {
                                     view.state().systemIdentifier().isEmpty(),
                                     "the cluster has never had a primary: to create it from a backup, use 'quorate-agent restore'")));
 
-    private static final Conditions<TargetServer> NODE = Conditions.of(Condition.single(
-            "maintenance has not been requested for the node",
-            server -> Optional.ofNullable(server.view().state().members().get(server.node()))
-                    .filter(Member::isMaintenanceRequested)
-                    .map(member -> Eligibility.maintenance(member.id()).message())));
+    private static final Conditions<TargetServer> NODE = Conditions.<TargetServer>of(Condition.single(
+                    "maintenance has not been requested for the node",
+                    server -> Optional.ofNullable(
+                                    server.view().state().members().get(server.node()))
+                            .filter(Member::isMaintenanceRequested)
+                            .map(member -> Eligibility.maintenance(member.id()).message())))
+            .and(Condition.single(
+                    "the node is not waiting for a volume",
+                    server -> server.view()
+                            .fresh(server.node())
+                            .flatMap(MissingVolumes::awaited)
+                            .map(what -> what
+                                    + ": mount it or an empty disk there, or restore on another node with --node")));
 
     private static final Conditions<ClusterView> HOPELESS = Conditions.of(Condition.single(
             "no epoch is established, and no node is about to become primary (unless `--node` is given)",

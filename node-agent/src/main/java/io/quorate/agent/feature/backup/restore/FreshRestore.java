@@ -100,7 +100,7 @@ public final class FreshRestore {
             throw new OperationFailed("the data directory " + data + " is not empty; move its contents away first");
         }
         // Report a missing WAL volume before the backup is fetched.
-        CloneLayout unusedLayout = CloneLayout.of(context.files(), context.settings(), List.of());
+        CloneLayout unusedLayout = CloneLayout.of(context, List.of());
         Path staging = staging(context);
         if (Files.exists(staging)) {
             boolean unused = new DataDirectoryProcesses(staging).killAll(KILL_TIMEOUT);

@@ -34,7 +34,7 @@ final class RestoreLayout {
      * @param byOid the paths of the backup's tablespaces, by OID
      */
     List<String> arguments(Map<String, String> byOid) throws IOException, OperationFailed {
-        CloneLayout layout = CloneLayout.of(context.files(), context.settings(), byOid.values());
+        CloneLayout layout = CloneLayout.of(context, byOid.values());
         List<String> arguments = new ArrayList<>(PgBackRest.NO_LINK_OPTIONS);
         for (Map.Entry<String, String> each : byOid.entrySet()) {
             Path directory = Objects.requireNonNull(layout.tablespaces().get(each.getValue()));

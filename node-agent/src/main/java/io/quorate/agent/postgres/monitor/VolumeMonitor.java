@@ -1,0 +1,135 @@
+package io.quorate.agent.postgres.monitor;
+
+import io.quorate.agent.core.observation.Defect;
+import io.quorate.agent.core.server.Upstream;
+import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.datadir.MissingVolume;
+import io.quorate.agent.postgres.datadir.NeededDirectory;
+import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.rejoin.CloneLayout;
+import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.consensus.model.ClusterState;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks the volumes of a running server, and reports the missing ones as defects. The observer checks those of a stopped server. It
+ * does not check a running one, which a hanging tablespace would then make appear unresponsive.
+ */
+final class VolumeMonitor {
+    private static final Logger LOG = LoggerFactory.getLogger(VolumeMonitor.class);
+    private static final Duration INTERVAL = Duration.ofSeconds(5);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(2);
+
+    /** A standby may not have replayed the creation of a tablespace yet, so only a primary can show that it was dropped. */
+    private static final String IS_DROPPED =
+            "SELECT 1 WHERE NOT pg_is_in_recovery() AND NOT EXISTS (SELECT FROM pg_tablespace WHERE oid = ";
+
+    private final ServerContext context;
+    private final LongSupplier nanoTime;
+    private long nextCheck;
+
+    VolumeMonitor(ServerContext context, LongSupplier nanoTime) {
+        this.context = context;
+        this.nanoTime = nanoTime;
+        this.nextCheck = nanoTime.getAsLong();
+    }
+
+    /** Runs the check if it is due. Blocks while a volume hangs. */
+    void poll() {
+        if (nanoTime.getAsLong() - nextCheck < 0) {
+            return;
+        }
+        try {
+            if (context.processes().postmaster().isPresent()) {
+                context.volumes().noteRunning();
+                context.volumes().check();
+            }
+            findDroppedTablespaces();
+        } catch (IOException | UncheckedIOException | SQLException | OperationFailed e) {
+            LOG.atDebug().setCause(e).log("could not determine whether a missing tablespace is still needed");
+        }
+        nextCheck = nanoTime.getAsLong() + INTERVAL.toNanos();
+    }
+
+    /** Asks the primary, because this node keeps its link to a tablespace until it has replayed the drop. */
+    private void findDroppedTablespaces() throws IOException, SQLException, OperationFailed {
+        List<String> oids = context.volumes().missing().stream()
+                .flatMap(fault -> fault.directory().tablespaceOid().stream())
+                .filter(oid -> oid.matches("[0-9]{1,10}"))
+                .toList();
+        Optional<ClusterState> withPrimary = context.cluster()
+                .get()
+                .filter(state -> state.followed()
+                        .filter(primary ->
+                                !primary.holder().equals(context.settings().node()))
+                        .isPresent());
+        if (oids.isEmpty() || withPrimary.isEmpty()) {
+            return;
+        }
+        try (ServerSession primary = context.sessions()
+                .openUpstream(
+                        Upstream.of(withPrimary.get(), Map.of()),
+                        context.secrets().replicationPassword(),
+                        Deadline.in(QUERY_TIMEOUT))) {
+            for (String oid : oids) {
+                if (!primary.rows(IS_DROPPED + oid + ")").isEmpty()) {
+                    context.volumes().noteDropped(oid);
+                }
+            }
+        }
+    }
+
+    /** Returns the defects that the last check found. Never blocks. */
+    List<Defect> defects() {
+        List<MissingVolume> missing = context.volumes().missing();
+        Optional<String> ofData = missing.stream()
+                .filter(fault -> fault.directory().isData())
+                .map(MissingVolume::mountPoint)
+                .findFirst();
+        return missing.stream()
+                .filter(fault -> fault.directory().isData() || !ofData.equals(Optional.of(fault.mountPoint())))
+                .map(this::defect)
+                .toList();
+    }
+
+    private Defect defect(MissingVolume fault) {
+        NeededDirectory directory = fault.directory();
+        String what = describe(directory) + " in " + directory.path();
+        String reinit = "'clusterctl reinit " + context.settings().node() + "'";
+        String cause = switch (fault.cause()) {
+            case UNMOUNTED -> what + " is missing, because no volume is mounted at " + fault.mountPoint();
+            case REPLACED -> what + " is missing or incomplete on the volume that is mounted at " + fault.mountPoint();
+            case REMOVED -> what + " is missing";
+            case UNKNOWN -> what + " is missing or incomplete, perhaps because its volume is not mounted";
+        };
+        String repair = switch (fault.cause()) {
+            case UNMOUNTED -> "mount the volume, or give it up with " + reinit + " on a standby";
+            case REPLACED ->
+                "wait for the automatic clone, which begins when another node with that data is the primary";
+            case REMOVED -> "put the directory back, or rebuild the node as a standby with " + reinit;
+            case UNKNOWN -> "mount the volume, or rebuild the node as a standby with " + reinit;
+        };
+        return new Defect(
+                Defect.Kind.VOLUME, CloneLayout.original(directory.path()).toString(), "", cause, repair);
+    }
+
+    private static String describe(NeededDirectory directory) {
+        if (directory.isData()) {
+            return "the data directory";
+        }
+        return directory
+                .tablespaceOid()
+                .map(oid -> "tablespace " + oid)
+                .orElse(directory.isWal() ? "the WAL" : "directory " + directory.purpose());
+    }
+}
