@@ -14,6 +14,8 @@ public record MissingVolume(NeededDirectory directory, Cause cause, String mount
         REPLACED,
         /** The data has been removed from a volume that is still there. */
         REMOVED,
+        /** The volume is mounted, but the directory cannot be read. The data may be intact. */
+        UNREADABLE,
         /** The agent has never seen the data, so the directory may be a mount point without its volume. It is not cloned into. */
         UNKNOWN
     }

@@ -5,6 +5,7 @@ import io.quorate.agent.os.Volume;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
@@ -33,8 +34,9 @@ public record NeededDirectory(String purpose, Path path) {
      * @param realPath the path without symbolic links, as far as it exists
      * @param inode the inode of the directory that PostgreSQL has created; empty if there is none
      * @param isEmpty whether that directory has no entries, as in an unused tablespace
+     * @param isUnreadable whether the directory could not be read, as on a failed disk or below a mount point that only root may enter
      */
-    record Contents(String realPath, Optional<Long> inode, boolean isEmpty) {}
+    record Contents(String realPath, Optional<Long> inode, boolean isEmpty, boolean isUnreadable) {}
 
     static NeededDirectory ofData(Path data) {
         return new NeededDirectory(DATA, data);
@@ -87,6 +89,14 @@ public record NeededDirectory(String purpose, Path path) {
      * @param majorVersion the version of the data, which has its own subdirectory in a tablespace; empty if it is unknown
      */
     Contents read(Optional<Integer> majorVersion) throws IOException {
+        try {
+            return contents(majorVersion);
+        } catch (FileSystemException unreadable) {
+            return new Contents(realPath(path), Optional.empty(), true, true);
+        }
+    }
+
+    private Contents contents(Optional<Integer> majorVersion) throws IOException {
         Optional<Path> own;
         boolean isEmpty = false;
         if (tablespaceOid().isPresent()) {
@@ -103,7 +113,8 @@ public record NeededDirectory(String purpose, Path path) {
         return new Contents(
                 realPath(path),
                 own.isPresent() ? Optional.of((Long) Files.getAttribute(own.get(), "unix:ino")) : Optional.empty(),
-                isEmpty);
+                isEmpty,
+                false);
     }
 
     static String realPath(Path path) throws IOException {

@@ -69,7 +69,7 @@ record VolumeRecord(NeededDirectory directory, String mountPoint, State state, l
      */
     VolumeRecord after(Contents found, MountTable mounts, boolean hasRun) {
         boolean isMounted = mounts.isMounted(mountPoint);
-        if (state == State.PARTIAL) {
+        if (state == State.PARTIAL || found.isUnreadable()) {
             return this;
         }
         if (found.inode().isEmpty()) {
@@ -110,6 +110,11 @@ record VolumeRecord(NeededDirectory directory, String mountPoint, State state, l
         String current = mounts.pointOf(found.realPath());
         boolean isSeparate = !current.equals(MountTable.ROOT) && !current.equals(dataMountPoint);
         boolean isTablespace = directory.tablespaceOid().isPresent();
+        if (found.isUnreadable()) {
+            return isTablespace
+                    ? Optional.of(new MissingVolume(directory, Cause.UNREADABLE, current))
+                    : Optional.empty();
+        }
         // A clone of a primary that lacks the tablespace also lacks it, and must not be cloned again.
         if (isSeparate && state != State.NEVER_SEEN && (isTablespace || directory.isWal())) {
             return Optional.of(new MissingVolume(directory, Cause.REPLACED, current));

@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.datadir;
 import io.quorate.agent.os.MountTable;
 import io.quorate.agent.postgres.datadir.NeededDirectory.Contents;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,7 +42,9 @@ record VolumeSurvey(
 
     private static VolumeSurvey read(ServerFiles files, UnfinishedRejoin rejoin, List<VolumeRecord> records)
             throws IOException {
-        boolean isComplete = !rejoin.isUnderWay() && DataDirectoryProbe.isComplete(files);
+        boolean isComplete = !rejoin.isUnderWay()
+                && Files.exists(files.data().resolve("PG_VERSION"))
+                && Files.exists(files.control());
         List<NeededDirectory> needed = new ArrayList<>(List.of(NeededDirectory.ofData(files.data())));
         needed.addAll(
                 isComplete

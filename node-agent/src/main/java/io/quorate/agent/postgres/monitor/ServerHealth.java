@@ -239,7 +239,8 @@ public final class ServerHealth implements AutoCloseable {
     public HealthReport report() {
         Result result = latest;
         HealthReport report = result.report()
-                .withFitness(fitness.latest(reportedDefects).and(logins.defects()).and(volumes.defects()))
+                .withFitness(
+                        fitness.latest(reportedDefects).and(logins.defects()).and(volumes.defects()))
                 .and(logins.issues())
                 .and(lowSpace)
                 .and(damaged)

@@ -22,7 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks the volumes of a running server, and reports the missing ones as defects. The observer checks those of a stopped server. It
+ * Checks the volumes regularly, and reports the missing ones as defects. The observer also checks those of a stopped server. It
  * does not check a running one, which a hanging tablespace would then make appear unresponsive.
  */
 final class VolumeMonitor {
@@ -52,8 +52,8 @@ final class VolumeMonitor {
         try {
             if (context.processes().postmaster().isPresent()) {
                 context.volumes().noteRunning();
-                context.volumes().check();
             }
+            context.volumes().check();
             findDroppedTablespaces();
         } catch (IOException | UncheckedIOException | SQLException | OperationFailed e) {
             LOG.atDebug().setCause(e).log("could not determine whether a missing tablespace is still needed");
@@ -110,6 +110,7 @@ final class VolumeMonitor {
             case UNMOUNTED -> what + " is missing, because no volume is mounted at " + fault.mountPoint();
             case REPLACED -> what + " is missing or incomplete on the volume that is mounted at " + fault.mountPoint();
             case REMOVED -> what + " is missing";
+            case UNREADABLE -> what + " cannot be read";
             case UNKNOWN -> what + " is missing or incomplete, perhaps because its volume is not mounted";
         };
         String repair = switch (fault.cause()) {
@@ -117,6 +118,7 @@ final class VolumeMonitor {
             case REPLACED ->
                 "wait for the automatic clone, which begins when another node with that data is the primary";
             case REMOVED -> "put the directory back, or rebuild the node as a standby with " + reinit;
+            case UNREADABLE -> "check the disk, and the owner and the permissions of that directory";
             case UNKNOWN -> "mount the volume, or rebuild the node as a standby with " + reinit;
         };
         return new Defect(

@@ -18,9 +18,9 @@ class VolumeRecordTest {
     private static final MountTable UNMOUNTED = MountTable.parse("1 1 8:1 / / rw - ext4 a rw\n");
     private static final MountTable MOUNTED =
             MountTable.parse("1 1 8:1 / / rw - ext4 a rw\n2 1 8:2 / /mnt/ts rw - ext4 b rw\n");
-    private static final Contents ORIGINAL = new Contents(PATH, Optional.of(12L), false);
-    private static final Contents OTHER = new Contents(PATH, Optional.of(99L), false);
-    private static final Contents NOTHING = new Contents(PATH, Optional.empty(), true);
+    private static final Contents ORIGINAL = new Contents(PATH, Optional.of(12L), false, false);
+    private static final Contents OTHER = new Contents(PATH, Optional.of(99L), false, false);
+    private static final Contents NOTHING = new Contents(PATH, Optional.empty(), true, false);
 
     private VolumeRecord record = VolumeRecord.first(TABLESPACE, ORIGINAL, MOUNTED, List.of());
 
@@ -40,7 +40,7 @@ class VolumeRecordTest {
     @Test
     void a_volume_is_awaited_until_it_is_back() {
         assertThat(stopped(NOTHING, UNMOUNTED)).contains(Cause.UNMOUNTED);
-        assertThat(stopped(new Contents(PATH, Optional.of(99L), true), UNMOUNTED))
+        assertThat(stopped(new Contents(PATH, Optional.of(99L), true, false), UNMOUNTED))
                 .contains(Cause.UNMOUNTED);
         assertThat(stopped(ORIGINAL, MOUNTED)).isEmpty();
         assertThat(running(NOTHING, UNMOUNTED)).contains(Cause.UNMOUNTED);
@@ -66,6 +66,14 @@ class VolumeRecordTest {
     void an_empty_disk_stays_replaced_although_replay_reuses_the_inode() {
         assertThat(stopped(NOTHING, MOUNTED)).contains(Cause.REPLACED);
         assertThat(running(ORIGINAL, MOUNTED)).contains(Cause.REPLACED);
+    }
+
+    @Test
+    void an_unreadable_directory_is_awaited_or_reported_but_not_cloned() {
+        Contents unreadable = new Contents(PATH, Optional.empty(), true, true);
+        assertThat(stopped(unreadable, UNMOUNTED)).contains(Cause.UNMOUNTED);
+        assertThat(stopped(unreadable, MOUNTED)).contains(Cause.UNREADABLE);
+        assertThat(running(ORIGINAL, MOUNTED)).isEmpty();
     }
 
     @Test
