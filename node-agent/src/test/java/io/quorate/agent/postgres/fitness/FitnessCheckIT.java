@@ -6,7 +6,6 @@ import static io.quorate.agent.core.observation.Defect.Kind.DATABASE;
 import static io.quorate.agent.core.observation.Defect.Kind.LIBRARY;
 import static io.quorate.agent.core.observation.Defect.Kind.LOCALE;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.agent.core.observation.Defect;
 import io.quorate.agent.core.observation.Defect.Key;
@@ -18,6 +17,7 @@ import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import io.quorate.agent.postgres.monitor.ServerHealth;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.consensus.needs.Requires;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -116,10 +116,6 @@ class FitnessCheckIT {
         return a.dataFile("base/"
                 + a.query("SELECT oid FROM pg_database WHERE datname = '" + database + "'")
                         .get(0));
-    }
-
-    private int version() {
-        return Integer.parseInt(a.query("SHOW server_version_num").get(0)) / 10000;
     }
 
     @Test
@@ -296,9 +292,8 @@ class FitnessCheckIT {
     }
 
     @Test
+    @Requires(minPostgres = 15)
     void a_stale_collation_of_a_column_is_a_defect_until_it_is_refreshed() throws InterruptedException {
-        assumeTrue(!a.query("SELECT 1 FROM pg_collation WHERE collprovider = 'i' AND collname = 'de-x-icu'")
-                .isEmpty());
         a.executeIn(
                 "appdb",
                 "CREATE TABLE t (s text COLLATE \"de-x-icu\" PRIMARY KEY);"
@@ -314,8 +309,8 @@ class FitnessCheckIT {
     }
 
     @Test
+    @Requires(minPostgres = 15)
     void stale_databases_add_one_warning_a_minute_to_the_server_log() {
-        assumeTrue(version() >= 15);
         for (int i = 0; i < 3; i++) {
             a.execute("CREATE DATABASE d" + i
                     + " TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE 'de' COLLATION_VERSION '1.0'");
@@ -333,9 +328,8 @@ class FitnessCheckIT {
     }
 
     @Test
+    @Requires(minPostgres = 15)
     void a_collation_without_a_recorded_version_is_part_of_the_platform() throws InterruptedException {
-        assumeTrue(!a.query("SELECT 1 FROM pg_collation WHERE collprovider = 'i' AND collname = 'de-x-icu'")
-                .isEmpty());
         a.executeIn(
                 "appdb",
                 "CREATE TABLE t (s text COLLATE \"de-x-icu\", c text COLLATE \"C\");"
