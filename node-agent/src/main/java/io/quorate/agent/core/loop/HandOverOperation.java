@@ -165,6 +165,10 @@ final class HandOverOperation {
         if (!isStillPending()) {
             return Optional.of(cancel(CANCELLED_MEANWHILE, false));
         }
+        if (parts.statuses().acceptsNoLogin() && !hasLeaseExpired()) {
+            // The shutdown needs no session, and writes its own checkpoint.
+            return Optional.empty();
+        }
         if (failed.extent() == ActionResult.Extent.COMMITS_BLOCKED && !hasLeaseExpired()) {
             return Optional.of(postpone(PostgresServer.COMMITS_BLOCKED));
         }
@@ -208,6 +212,10 @@ final class HandOverOperation {
             return Optional.empty();
         }
         ActionResult<List<String>> slots = parts.server().protectedSlots(QUERY_TIMEOUT);
+        if (slots instanceof ActionResult.Failed<List<String>>
+                && parts.statuses().acceptsNoLogin()) {
+            return Optional.empty();
+        }
         Optional<String> obstacle = slots instanceof ActionResult.Done<List<String>> known
                 ? SlotProtection.obstacle(cluster(), switchover.to(), known.value())
                 : Optional.of("could not list the replication slots: "
@@ -245,7 +253,9 @@ final class HandOverOperation {
         }
         ActionResult<List<String>> uninterruptible = parts.server().uninterruptibleSessions(QUERY_TIMEOUT);
         if (uninterruptible instanceof ActionResult.Failed<List<String>> failed) {
-            return Optional.of("could not determine whether all sessions can be terminated: " + failed.reason());
+            return parts.statuses().acceptsNoLogin()
+                    ? Optional.empty()
+                    : Optional.of("could not determine whether all sessions can be terminated: " + failed.reason());
         }
         List<String> sessions = ((ActionResult.Done<List<String>>) uninterruptible).value();
         return sessions.isEmpty()

@@ -470,7 +470,8 @@ final class NodeActions {
         if (view.server().process() == ServerProcess.DOWN && requests.skipStop()) {
             return true;
         }
-        Supplier<ActionResult<Void>> stopping = requests.stopping(parts.server(), operations::stopYielding);
+        Supplier<ActionResult<Void>> stopping = requests.stopping(
+                parts.server(), operations::stopYielding, parts.statuses().acceptsNoLogin());
         return run(RESTARTING, false, operations.yielding(stopping), requests::stopped);
     }
 

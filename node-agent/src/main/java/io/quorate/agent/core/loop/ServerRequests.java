@@ -163,8 +163,9 @@ final class ServerRequests {
      * while the server is down may replace the data, so a promotion always follows it.
      *
      * @param mayStop called after the checkpoint; false leaves the server running
+     * @param acceptsNoLogin whether every login fails, in which case a failed checkpoint does not prevent the stop
      */
-    Supplier<ActionResult<Void>> stopping(PostgresServer server, BooleanSupplier mayStop) {
+    Supplier<ActionResult<Void>> stopping(PostgresServer server, BooleanSupplier mayStop, boolean acceptsNoLogin) {
         Optional<Runnable> meanwhile = whileDown;
         whileDown = Optional.empty();
         if (meanwhile.isPresent()) {
@@ -173,7 +174,7 @@ final class ServerRequests {
         Optional<RestartSteps> steps = server.restartSteps()
                 .filter(any -> memory.view().servedPosition().isPresent());
         return () -> {
-            ActionResult<Void> stopped = stop(server, steps, mayStop);
+            ActionResult<Void> stopped = stop(server, steps, mayStop, acceptsNoLogin);
             if (stopped instanceof ActionResult.Done<Void>) {
                 meanwhile.ifPresent(Runnable::run);
             }
@@ -197,8 +198,8 @@ final class ServerRequests {
      * restarted anyway.
      */
     private static ActionResult<Void> stop(
-            PostgresServer server, Optional<RestartSteps> steps, BooleanSupplier mayStop) {
-        if (server.checkpoint(CHECKPOINT) instanceof ActionResult.Failed<Void> failed) {
+            PostgresServer server, Optional<RestartSteps> steps, BooleanSupplier mayStop, boolean acceptsNoLogin) {
+        if (server.checkpoint(CHECKPOINT) instanceof ActionResult.Failed<Void> failed && !acceptsNoLogin) {
             return failed;
         }
         if (!mayStop.getAsBoolean()) {

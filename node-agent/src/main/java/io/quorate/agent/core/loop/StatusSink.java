@@ -28,6 +28,11 @@ public interface StatusSink {
         return Optional.empty();
     }
 
+    /** Returns true if that report says that every login to this node's server fails. */
+    default boolean acceptsNoLogin() {
+        return reportedHealth().filter(HealthReport::acceptsNoLogin).isPresent();
+    }
+
     /**
      * Pauses the connection pools, because the server is about to stop for this switchover. Waits up to a few seconds
      * for their transactions. The pools resume automatically when the switchover ends. Runs on the operation thread.

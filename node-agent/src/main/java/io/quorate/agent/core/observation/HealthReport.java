@@ -88,6 +88,13 @@ public record HealthReport(
         return isServerChecked && first(Effect.UNKNOWN).isEmpty();
     }
 
+    /** Returns whether every login fails for a cause of the host, so that no step of a repair may depend on a session. */
+    public boolean acceptsNoLogin() {
+        return has(HealthCondition.SHARED_MEMORY_LOST)
+                || has(HealthCondition.CATALOG_UNREADABLE)
+                || has(HealthCondition.RESOURCES_EXHAUSTED);
+    }
+
     /** Returns whether a volume has so little space that writes fail or are about to. */
     public boolean isOutOfSpace() {
         return has(HealthCondition.VOLUME_FULL)

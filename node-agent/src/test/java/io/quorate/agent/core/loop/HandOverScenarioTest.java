@@ -3,6 +3,7 @@ package io.quorate.agent.core.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.core.loop.FakeSteps.Step;
+import io.quorate.agent.core.observation.HealthCondition;
 import io.quorate.agent.core.observation.HealthReport;
 import io.quorate.agent.core.observation.Latencies;
 import io.quorate.agent.core.observation.Latency;
@@ -40,6 +41,18 @@ class HandOverScenarioTest {
         assertThat(cluster.b().server().serves()).as(cluster.toString()).isTrue();
         cluster.passUntil(SOON, "node-a follows", () -> cluster.a().server().isStreaming());
         assertThat(cluster.state().switchover()).isEmpty();
+        assertThat(cluster.a().server().terminations()).containsExactly("a fast stop");
+    }
+
+    @Test
+    void a_primary_that_accepts_no_login_hands_over_without_a_checkpoint() {
+        cluster.board()
+                .attach(HealthReport.UNCHECKED.and(List.of(HealthCondition.RESOURCES_EXHAUSTED.issue("no fork"))));
+        cluster.a().server().steps().failAlwaysAt(Step.CHECKPOINT);
+
+        begin();
+
+        cluster.passUntil(SOON, "node-b serves in epoch 2", () -> cluster.isServedIn(2));
         assertThat(cluster.a().server().terminations()).containsExactly("a fast stop");
     }
 
