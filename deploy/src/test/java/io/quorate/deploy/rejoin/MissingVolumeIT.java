@@ -169,9 +169,8 @@ class MissingVolumeIT {
     }
 
     private int count(String node) {
-        return Integer.parseInt(cluster.succeed("psql", node, "-XAtc", "SELECT count(*) FROM t")
-                .output()
-                .strip());
+        return Integer.parseInt(
+                cluster.succeed("psql", node, "-XAtc", "SELECT count(*) FROM t").checkedOutput());
     }
 
     private void awaitRows(String node) {
@@ -179,7 +178,7 @@ class MissingVolumeIT {
                 node + " has all rows",
                 TIMEOUT,
                 () -> cluster.run("psql", node, "-XAtc", "SELECT count(*) FROM t")
-                        .output()
+                        .stdout()
                         .strip()
                         .equals(Integer.toString(rows)));
     }
