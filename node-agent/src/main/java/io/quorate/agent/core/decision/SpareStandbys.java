@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Lets a synchronous standby be restarted without blocking commits. With sites or cascading, it can be the only one although
- * other standbys are streaming, so it leaves the synchronous standbys before its server stops.
+ * Lets a synchronous standby be restarted without blocking commits. With sites, cascading or unfit standbys, it can be the only
+ * one although other standbys are streaming, so it leaves the synchronous standbys before its server stops.
  */
 public final class SpareStandbys {
     private SpareStandbys() {}
@@ -24,9 +24,10 @@ public final class SpareStandbys {
     /** Returns true if enough other streaming standbys could be synchronous instead of this one. */
     public static boolean canReplace(ClusterView view, NodeId node) {
         ClusterState state = view.state();
+        Unfitness unfitness = Unfitness.in(view);
         List<NodeId> others = view.promotableExcept(Optional.of(node)).stream()
-                .filter(member ->
-                        member.canBeSynchronous() && !member.placement().equals(Placement.DEFAULT))
+                .filter(Member::canBeSynchronous)
+                .filter(member -> !member.placement().equals(Placement.DEFAULT) || unfitness.isLessFit(member.id()))
                 .map(Member::id)
                 // A standby has no status of itself, and in a pause its cascaded standbys would not return to the
                 // primary.

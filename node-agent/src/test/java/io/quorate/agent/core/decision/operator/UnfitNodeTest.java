@@ -46,6 +46,17 @@ final class UnfitNodeTest {
     }
 
     @Test
+    void an_unfit_standby_replaces_the_only_synchronous_standby_during_its_restart() {
+        TestCluster cluster = cluster(REFUTES, LACKS, REFUTES).sync(TestCluster.established(C));
+        assertThat(RestartPreflight.check(cluster.view(), C, false, false)).isEmpty();
+
+        assertThat(RestartPreflight.check(cluster.silent(B).view(), C, false, false))
+                .singleElement()
+                .asString()
+                .startsWith("writes would block");
+    }
+
+    @Test
     void a_defect_that_all_nodes_share_is_reported_once_and_changes_nothing() {
         TestCluster cluster = cluster(LACKS, LACKS, LACKS);
 
