@@ -37,8 +37,16 @@ final class AgentCall<Q, P> {
         this.call = socket.isPresent()
                 ? new SocketCall<>(socket.get(), endpoint, method, Objects.requireNonNull(options.getDeadline()))
                 : channels.to(endpoint).newCall(method, options);
-        this.endWait = channels.waits()
-                .begin("the agent at " + endpoint + " has not completed the request " + method.getBareMethodName());
+        this.endWait = channels.waits().begin("the agent at " + endpoint + " " + step(method));
+    }
+
+    private static String step(MethodDescriptor<?, ?> method) {
+        return switch (String.valueOf(method.getBareMethodName())) {
+            case "ChangeSettings" -> "is testing the new settings on the nodes";
+            case "CheckNode" -> "is checking its node";
+            case "Switchover", "Failover" -> "is changing the primary";
+            default -> "has not answered yet";
+        };
     }
 
     /**

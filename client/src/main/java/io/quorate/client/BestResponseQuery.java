@@ -47,7 +47,8 @@ record BestResponseQuery<Q, P>(MethodDescriptor<Q, P> method, Function<P, Status
         return responses.stream()
                 .max(Comparator.comparing(this::isConfirmed).thenComparingInt(size))
                 .<Outcome<P>>map(Outcome.Done::new)
-                .orElseGet(() -> new Outcome.Unreached<>("no agent returned a result: " + String.join("; ", failures)));
+                .orElseGet(() -> new Outcome.Unreached<>("no agent returned a result: " + String.join("; ", failures)
+                        + (deadline.isExpired() ? CallResult.TIMEOUT_HINT : "")));
     }
 
     private boolean isConfirmed(P answer) {

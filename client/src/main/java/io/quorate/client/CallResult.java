@@ -2,6 +2,7 @@ package io.quorate.client;
 
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.quorate.common.FailureText;
 import io.quorate.common.LegacyText;
 import io.quorate.common.RefusalCode;
 import java.security.GeneralSecurityException;
@@ -31,6 +32,8 @@ record CallResult(Endpoint endpoint, Status status, Metadata trailers, boolean s
 
     /** The reason that is reported for an agent that did not respond in time. The agent may still be healthy. */
     static final String TIMED_OUT = "timed out waiting for a response";
+
+    static final String TIMEOUT_HINT = "; if the hosts are busy, allow more time with --timeout";
 
     /** Classifies what the final status means for the request. */
     enum Verdict {
@@ -126,7 +129,7 @@ record CallResult(Endpoint endpoint, Status status, Metadata trailers, boolean s
                     : "the server is not a node of the cluster that the client certificate file belongs to (" + message
                             + ")";
         }
-        return message == null ? failure.getClass().getSimpleName() : message;
+        return FailureText.of(failure);
     }
 
     private static Throwable rootOf(Throwable failure) {

@@ -20,6 +20,7 @@ final class Channels implements AutoCloseable {
     private final Map<Endpoint, ManagedChannel> open = new HashMap<>();
     private final Supplier<Optional<Access>> access;
     private final UnaryOperator<OkHttpChannelBuilder> customizer;
+    private final Optional<StoredAddresses> addresses;
     private Optional<LocalSocket> socket;
     private volatile Optional<Endpoint> localAgent = Optional.empty();
     private WaitListener waits = reason -> () -> {};
@@ -48,6 +49,7 @@ final class Channels implements AutoCloseable {
             UnaryOperator<OkHttpChannelBuilder> customizer) {
         this.access = access;
         this.socket = socket;
+        this.addresses = socket.map(StoredAddresses::of);
         this.customizer = customizer;
     }
 
@@ -104,12 +106,12 @@ final class Channels implements AutoCloseable {
 
     private OkHttpChannelBuilder builder(Endpoint endpoint) {
         Optional<Access> credentials = access.get();
+        String host = addresses.map(stored -> stored.usable(endpoint.host())).orElse(endpoint.host());
         if (credentials.isEmpty()) {
-            return OkHttpChannelBuilder.forAddress(
-                    endpoint.host(), endpoint.port(), InsecureChannelCredentials.create());
+            return OkHttpChannelBuilder.forAddress(host, endpoint.port(), InsecureChannelCredentials.create());
         }
         Access own = credentials.get();
-        return OkHttpChannelBuilder.forAddress(endpoint.host(), endpoint.port())
+        return OkHttpChannelBuilder.forAddress(host, endpoint.port())
                 .sslSocketFactory(own.context().getSocketFactory())
                 .tlsConnectionSpec(PROTOCOLS, CIPHERS)
                 // Verify the cluster's host name, which is in every node's certificate regardless of the node's

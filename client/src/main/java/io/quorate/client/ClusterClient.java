@@ -179,7 +179,7 @@ public final class ClusterClient implements AutoCloseable {
         channels.retryNow();
         StatusSurvey.Result survey = new StatusSurvey(channels).run(endpoints, after(enough), after(timeout), GRACE);
         if (survey.answers().isEmpty()) {
-            return new Outcome.Unreached<>(survey.describeFailure());
+            return survey.unreached();
         }
         ClusterStatus chosen = StatusChoice.choose(
                 survey.answers().stream().map(StatusSurvey.Answer::status).toList());
@@ -671,7 +671,7 @@ public final class ClusterClient implements AutoCloseable {
         StatusSurvey.Result survey =
                 new StatusSurvey(channels).run(endpoints, after(timeout.dividedBy(2)), deadline, Duration.ZERO);
         if (survey.answers().isEmpty()) {
-            return new Outcome.Unreached<>(survey.describeFailure());
+            return survey.unreached();
         }
         List<Endpoint> answering =
                 survey.answers().stream().map(StatusSurvey.Answer::endpoint).toList();

@@ -54,6 +54,10 @@ final class StatusSurvey {
             return silent.stream().anyMatch(Unresponsive::isLate);
         }
 
+        <T> Outcome<T> unreached() {
+            return new Outcome.Unreached<>(describeFailure() + (hasTimedOutEndpoint() ? CallResult.TIMEOUT_HINT : ""));
+        }
+
         /** Returns one line that explains why there is no status, with the reason for each endpoint. */
         String describeFailure() {
             boolean hasResponse = silent.stream().anyMatch(Unresponsive::isFromAgent);

@@ -238,9 +238,7 @@ public final class Agent implements AutoCloseable {
         leftBehind.fenceWith(loop::killServer, loop::fence);
         board.subscribe(status -> wakeOnPeerStatus(status, loop));
         operations.subscribe(loop::wake);
-
-        JoinProvisioner joins = new JoinProvisioner(
-                config, bootstrap.recovery().map(RecoveryOrder::text).orElse(""));
+        JoinProvisioner joins = joinProvisioner(bootstrap);
         enableReload(configWatch, clients, joins, loop);
         CheckCalls checks = new CheckCalls(config, log, local.watched());
         var recheck = new FitnessRecheck(self, views::now, channels::channel, health.map(each -> each::recheckFitness));
@@ -282,6 +280,11 @@ public final class Agent implements AutoCloseable {
         startMonitors(monitor, switchovers);
         registry = Optional.of(opened(operations));
         begin(loop, exchange);
+    }
+
+    private JoinProvisioner joinProvisioner(BootstrapResult.Proceed bootstrap) {
+        return new JoinProvisioner(
+                config, bootstrap.recovery().map(RecoveryOrder::text).orElse(""));
     }
 
     private Optional<BackupSchedule> backupSchedule(ClusterLog log, StatusBoard board, RunningOperations operations) {

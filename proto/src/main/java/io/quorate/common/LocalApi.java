@@ -10,6 +10,9 @@ public final class LocalApi {
     /** The name of the socket, which is in the same directory as {@link #CERTIFICATE_FILE}. */
     public static final String SOCKET_FILE = "operator.socket";
 
+    /** The file in the state directory, which contains that directory, with a host name and its last addresses on each line. */
+    public static final String ADDRESSES_FILE = "known-addresses";
+
     /** The request header with the API address of the agent that must answer. */
     public static final String TARGET_HEADER = "quorate-target";
 

@@ -10,6 +10,7 @@ import io.quorate.client.output.JsonText;
 import io.quorate.client.status.DecisionText;
 import io.quorate.client.status.HistoryText;
 import io.quorate.client.status.StatusJson;
+import io.quorate.common.FailureText;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.SupportData;
 import java.io.IOException;
@@ -106,7 +107,7 @@ final class SupportBundleCommand implements Callable<Integer> {
             write(target, entries);
             return new Outcome.Done<>(missing);
         } catch (IOException e) {
-            return new Outcome.Refused<>("could not write \"" + target + "\": " + e.getMessage());
+            return new Outcome.Refused<>("could not write \"" + target + "\": " + FailureText.of(e));
         }
     }
 

@@ -2,6 +2,7 @@ package io.quorate.client.invocation;
 
 import io.quorate.client.Access;
 import io.quorate.client.AccessFile;
+import io.quorate.common.FailureText;
 import io.quorate.common.LocalApi;
 import io.quorate.common.host.InstalledFiles;
 import io.quorate.common.host.Instance;
@@ -47,7 +48,7 @@ public final class AccessFileLocator {
                     + ": permission denied. Run this command as the owner of the file, or create your own file"
                     + " by running 'quorate-agent access NAME' on a node");
         } catch (IOException e) {
-            throw new UsageException(origin(option, environment) + e.getMessage());
+            throw new UsageException(origin(option, environment) + FailureText.of(e));
         }
     }
 
@@ -60,7 +61,7 @@ public final class AccessFileLocator {
         try {
             return file.credentials();
         } catch (IOException e) {
-            throw new UsageException(origin(option, environment) + e.getMessage());
+            throw new UsageException(origin(option, environment) + FailureText.of(e));
         }
     }
 

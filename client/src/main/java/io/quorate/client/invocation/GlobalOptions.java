@@ -61,7 +61,7 @@ public final class GlobalOptions {
             converter = DurationConverter.Timeout.class,
             description =
                     "Give up after this time, including the time to find the agents. Specify seconds, or a unit as in 500ms, 2m or 12h. "
-                            + "Default: 3s for queries, 10s for resume, 20s for reload, 120s for pause, 5min for stop and start, "
+                            + "Default: 3s for status and most queries, 10s for events, history, explain, the settings and resume, 20s for reload, 120s for pause, 5min for stop and start, "
                             + "120s without progress for switchover, failover and each node of a restart, one day for reinit, "
                             + "60s for wait and for the primary after recover-quorum.")
     @Nullable

@@ -12,6 +12,7 @@ import io.quorate.client.RenewableAccess;
 import io.quorate.client.output.LineWidth;
 import io.quorate.client.output.Style;
 import io.quorate.client.output.YamlText;
+import io.quorate.common.FailureText;
 import io.quorate.common.host.Instance;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.StatusSource;
@@ -29,6 +30,9 @@ import java.util.logging.Logger;
 
 /** The context of one run of clusterctl, which gives commands access to the options, the connection and the output. */
 public final class Invocation {
+
+    /** The default timeout of a query that first has to find the coordinator, and so needs two round trips. */
+    public static final Duration SEARCHING_QUERY = Duration.ofSeconds(10);
     // This reference is kept because java.util.logging forgets the level of a logger that is garbage collected.
     private final Logger transportLogger = Logger.getLogger("io.grpc");
     private final Shell shell;
@@ -136,9 +140,9 @@ public final class Invocation {
             }
             return other;
         } catch (FileSystemException e) {
-            throw new UsageException(invalid + "expected a readable file");
+            throw new UsageException(invalid + "expected a readable file (" + FailureText.of(e) + ")");
         } catch (IOException e) {
-            throw new UsageException(invalid + e.getMessage());
+            throw new UsageException(invalid + FailureText.of(e));
         }
     }
 

@@ -19,7 +19,7 @@ import picocli.CommandLine.Command;
         description = "List the last 20 versions of the policy with their time, author and changes.",
         footer = "  clusterctl policy history")
 final class PolicyHistoryCommand implements Callable<Integer> {
-    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration TIMEOUT = Invocation.SEARCHING_QUERY;
 
     private final Invocation invocation;
 

@@ -1,6 +1,7 @@
 package io.quorate.client.pool;
 
 import io.quorate.client.Endpoint;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -66,7 +67,7 @@ final class AuthQuery {
         } catch (SQLException e) {
             throw new IOException(
                     "role \"" + lookup.user + "\" could not look up passwords in database \"" + lookup.database + "\" ("
-                            + String.valueOf(e.getMessage()).lines().findFirst().orElse("")
+                            + FailureText.of(e).lines().findFirst().orElse("")
                             + "): run the script of 'clusterctl pgbouncer auth-sql " + group
                             + "' there, and check the role's password and pg_hba.conf rule",
                     e);

@@ -3,6 +3,7 @@ package io.quorate.client.pool;
 import io.quorate.client.Access;
 import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +37,7 @@ final class CertificateRenewal implements AutoCloseable {
                     } catch (IOException | RuntimeException e) {
                         if (!thread.isShutdown()) {
                             log.accept("could not check whether " + file + " must be renewed, will retry in an hour: "
-                                    + e.getMessage());
+                                    + FailureText.of(e));
                         }
                     }
                 },

@@ -3,6 +3,7 @@ package io.quorate.client.pool;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.quorate.client.Endpoint;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -106,7 +107,7 @@ public final class DatabasesFile {
     private IOException withPath(IOException e) {
         String why = e instanceof AccessDeniedException
                 ? "permission denied for user " + System.getProperty("user.name")
-                : e.getMessage();
+                : FailureText.of(e);
         return new IOException(path + ": " + why, e);
     }
 }

@@ -5,6 +5,7 @@ import io.quorate.client.invocation.DurationConverter;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.Requester;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -175,7 +176,7 @@ public final class FollowCommand implements Callable<Integer> {
             databases.check();
             return databases;
         } catch (IOException e) {
-            throw usageError("--file " + e.getMessage());
+            throw usageError("--file " + FailureText.of(e));
         }
     }
 

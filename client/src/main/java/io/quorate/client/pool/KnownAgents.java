@@ -1,6 +1,7 @@
 package io.quorate.client.pool;
 
 import io.quorate.client.Endpoint;
+import io.quorate.common.FailureText;
 import io.quorate.proto.v1.PrimaryNews;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -30,7 +31,7 @@ final class KnownAgents {
                 learned = Endpoint.parseList(lines.get(1));
             }
         } catch (IOException | IllegalArgumentException e) {
-            log.accept("ignored the stored addresses of the agents in " + file + ": " + e.getMessage());
+            log.accept("ignored the stored addresses of the agents in " + file + ": " + FailureText.of(e));
         }
     }
 

@@ -1,6 +1,7 @@
 package io.quorate.client.pool;
 
 import io.quorate.client.Endpoint;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -37,7 +38,7 @@ final class Login {
                 if (System.nanoTime() - end >= 0) {
                     throw new IOException(
                             "role \"" + user + "\" could not use database \"" + database + "\" at " + address + ": "
-                                    + e.getMessage(),
+                                    + FailureText.of(e),
                             e);
                 }
                 Thread.sleep(POLL.toMillis());

@@ -2,6 +2,7 @@ package io.quorate.client.pool;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.quorate.common.FailureText;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
@@ -61,7 +62,7 @@ final class PgBouncerConsole implements AutoCloseable {
                             + e.getMessage() + "): run this command as the user that PgBouncer runs as");
         } catch (IOException e) {
             console.close();
-            throw new IOException("could not connect to PgBouncer at " + socket + ": " + e.getMessage(), e);
+            throw new IOException("could not connect to PgBouncer at " + socket + ": " + FailureText.of(e), e);
         }
     }
 

@@ -8,10 +8,10 @@ import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.UsageException;
 import io.quorate.client.output.JsonText;
 import io.quorate.client.status.ConnectionUri;
+import io.quorate.common.FailureText;
 import io.quorate.proto.v1.PrimaryNews;
 import java.io.Console;
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -127,8 +127,7 @@ final class PgBouncerSetupCommand implements Callable<Integer> {
             }
             return invocation.report(primary, done -> ExitCode.OK).number();
         } catch (IOException e) {
-            invocation.progress("clusterctl: " + (e instanceof AccessDeniedException ? "permission denied for " : "")
-                    + e.getMessage());
+            invocation.progress("clusterctl: " + FailureText.of(e));
             return ExitCode.REFUSED.number();
         }
     }

@@ -5,8 +5,8 @@ import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.UsageException;
 import io.quorate.client.output.JsonText;
 import io.quorate.client.pool.ClusterFiles.Choice;
+import io.quorate.common.FailureText;
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -48,8 +48,7 @@ final class PgBouncerUseCommand implements Callable<Integer> {
         try {
             request(new ClusterFiles(file));
         } catch (IOException e) {
-            invocation.progress("clusterctl: " + (e instanceof AccessDeniedException ? "permission denied for " : "")
-                    + e.getMessage());
+            invocation.progress("clusterctl: " + FailureText.of(e));
             return ExitCode.REFUSED.number();
         } finally {
             endWait.run();

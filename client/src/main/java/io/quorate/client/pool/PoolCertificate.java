@@ -4,6 +4,7 @@ import io.quorate.client.AccessFile;
 import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
 import io.quorate.client.invocation.Invocation;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.cert.CertificateParsingException;
@@ -101,7 +102,7 @@ record PoolCertificate(AccessFile file, String name, boolean isPool, List<String
                 return client.renewCertificate(TIMEOUT).obstacle().isEmpty();
             }
         } catch (IOException e) {
-            invocation.progress("clusterctl: the installed certificate will be replaced: " + e.getMessage());
+            invocation.progress("clusterctl: the installed certificate will be replaced: " + FailureText.of(e));
             return false;
         }
     }

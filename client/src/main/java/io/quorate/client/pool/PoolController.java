@@ -1,6 +1,7 @@
 package io.quorate.client.pool;
 
 import io.quorate.client.Endpoint;
+import io.quorate.common.FailureText;
 import io.quorate.proto.v1.PoolReport;
 import io.quorate.proto.v1.WritableNode;
 import java.io.IOException;
@@ -93,7 +94,7 @@ final class PoolController {
             if (!isTakenOver && e instanceof ConsoleRefusal refusal) {
                 throw refusal;
             }
-            fail(String.valueOf(e.getMessage()), requestedSwitchover);
+            fail(FailureText.of(e), requestedSwitchover);
         }
     }
 

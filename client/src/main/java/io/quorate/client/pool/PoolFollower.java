@@ -1,5 +1,6 @@
 package io.quorate.client.pool;
 
+import io.quorate.common.FailureText;
 import io.quorate.common.PoolState;
 import io.quorate.common.status.PoolConditions;
 import io.quorate.proto.v1.PoolReport;
@@ -123,7 +124,7 @@ public final class PoolFollower {
         try {
             controller.resumeOnExit();
         } catch (IOException e) {
-            log.accept("could not resume PgBouncer; the resume guard will try again: " + e.getMessage());
+            log.accept("could not resume PgBouncer; the resume guard will try again: " + FailureText.of(e));
         }
     }
 }

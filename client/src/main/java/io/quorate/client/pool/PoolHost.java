@@ -1,6 +1,7 @@
 package io.quorate.client.pool;
 
 import io.quorate.client.Endpoint;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -162,7 +163,7 @@ record PoolHost(boolean usesServices, Path configuration, Path state, Path socke
                 throw new IOException("another program listens on port " + pool.port());
             }
         } catch (IOException e) {
-            throw new IOException(e.getMessage() + " (see PgBouncer's messages in " + log + ")", e);
+            throw new IOException(FailureText.of(e) + " (see PgBouncer's messages in " + log + ")", e);
         } finally {
             trial.destroy();
             if (!trial.waitFor(START_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {

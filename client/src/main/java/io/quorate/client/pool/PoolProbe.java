@@ -1,6 +1,7 @@
 package io.quorate.client.pool;
 
 import io.quorate.client.Endpoint;
+import io.quorate.common.FailureText;
 import io.quorate.common.PoolState;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -63,7 +64,7 @@ final class PoolProbe {
             pools = console.run("SHOW POOLS");
             statistics = console.run("SHOW STATS");
         } catch (IOException e) {
-            return new Result(PoolState.DOWN, String.valueOf(e.getMessage()));
+            return new Result(PoolState.DOWN, FailureText.of(e));
         }
         return check(target, databases, pools, statistics);
     }
@@ -95,7 +96,7 @@ final class PoolProbe {
             connect(target.address());
         } catch (IOException e) {
             return new Result(
-                    PoolState.CANNOT_CONNECT, "could not connect to " + target.address() + ": " + e.getMessage());
+                    PoolState.CANNOT_CONNECT, "could not connect to " + target.address() + ": " + FailureText.of(e));
         }
         // A saturated pool also has waiting clients, but it has server connections.
         Set<String> running =

@@ -1,5 +1,6 @@
 package io.quorate.client.pool;
 
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -21,7 +22,7 @@ public final class ResumeMain {
             }
         } catch (IOException e) {
             err.println("clusterctl follow has exited or is hung, and its guard could not resume PgBouncer: "
-                    + e.getMessage());
+                    + FailureText.of(e));
             System.exit(1);
         }
     }

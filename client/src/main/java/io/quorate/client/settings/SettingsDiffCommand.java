@@ -21,7 +21,7 @@ import picocli.CommandLine.Spec;
         description = "Show the differences between two settings versions.",
         footer = "  clusterctl settings diff 3 5")
 final class SettingsDiffCommand implements Callable<Integer> {
-    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration TIMEOUT = Invocation.SEARCHING_QUERY;
 
     private final Invocation invocation;
 

@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
         description = "List the recent settings versions with their time, author and changes.",
         footer = "  clusterctl settings history")
 final class SettingsHistoryCommand implements Callable<Integer> {
-    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration TIMEOUT = Invocation.SEARCHING_QUERY;
 
     private final Invocation invocation;
 

@@ -25,7 +25,7 @@ import picocli.CommandLine.Command;
         },
         footer = "  clusterctl settings show")
 public final class SettingsShowCommand implements Callable<Integer> {
-    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration TIMEOUT = Invocation.SEARCHING_QUERY;
 
     private final Invocation invocation;
 

@@ -24,7 +24,7 @@ import picocli.CommandLine.Spec;
         description = "List the decisions of the agents and the requests of operators, oldest first.",
         footer = {"  clusterctl events --last 100", "  clusterctl events --follow"})
 public final class EventsCommand implements Callable<Integer> {
-    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration TIMEOUT = Invocation.SEARCHING_QUERY;
     private static final long PAUSE_MS = 1000;
 
     private final Invocation invocation;

@@ -36,7 +36,7 @@ import picocli.CommandLine.Spec;
         },
         footer = {"  clusterctl explain", "  clusterctl explain why-not n3", "  clusterctl explain loss n1 n3"})
 public final class ExplainCommand implements Callable<Integer> {
-    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration TIMEOUT = Invocation.SEARCHING_QUERY;
     private static final String WHY_NOT = "why-not";
 
     private final Invocation invocation;

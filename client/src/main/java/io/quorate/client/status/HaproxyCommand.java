@@ -7,6 +7,7 @@ import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.UsageException;
 import io.quorate.client.output.JsonText;
+import io.quorate.common.FailureText;
 import io.quorate.proto.v1.ClusterStatus;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -113,7 +114,7 @@ public final class HaproxyCommand implements Callable<Integer> {
                     client.status(invocation.timeout(TIMEOUT)),
                     status -> generate(status, text -> print(HaproxyText.either(first, firstText, status, text))));
         } catch (IOException e) {
-            throw new UsageException("--other-access: " + e.getMessage());
+            throw new UsageException("--other-access: " + FailureText.of(e));
         }
     }
 

@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
         description = "List every promotion with its epoch, timeline, reason and data loss, oldest first.",
         footer = "  clusterctl history")
 public final class HistoryCommand implements Callable<Integer> {
-    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration TIMEOUT = Invocation.SEARCHING_QUERY;
 
     private final Invocation invocation;
 

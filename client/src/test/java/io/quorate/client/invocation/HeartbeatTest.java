@@ -52,10 +52,9 @@ class HeartbeatTest {
             var following = start(runner, "events", "--follow");
 
             assertThat(query.get().err())
-                    .containsPattern(STILL_WAITING + "the agent at " + frozen.endpoint()
-                            + " has not completed the request GetStatus");
+                    .containsPattern(STILL_WAITING + "the agent at " + frozen.endpoint() + " has not answered yet");
             assertThat(query.get().out()).isEmpty();
-            assertThat(stream.get().err()).containsPattern(STILL_WAITING + ".* the request Switchover");
+            assertThat(stream.get().err()).containsPattern(STILL_WAITING + ".* is changing the primary");
             assertThat(search.get().err()).containsPattern(STILL_WAITING + "(no coordinator|the agent at)");
             assertThat(polling.get().err())
                     .containsPattern(STILL_WAITING + "the lease holder has not renewed its lease");

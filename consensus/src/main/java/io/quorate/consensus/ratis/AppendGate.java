@@ -1,5 +1,6 @@
 package io.quorate.consensus.ratis;
 
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.grpc.GrpcUtil;
@@ -61,7 +62,7 @@ final class AppendGate implements ServerInterceptor {
                         requests.vote(vote, super::onHalfClose);
                     }
                 } catch (IOException e) {
-                    call.close(Status.ABORTED.withDescription(e.getMessage()), new Metadata());
+                    call.close(Status.ABORTED.withDescription(FailureText.of(e)), new Metadata());
                 }
             }
         };

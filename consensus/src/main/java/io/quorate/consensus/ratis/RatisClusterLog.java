@@ -1,5 +1,6 @@
 package io.quorate.consensus.ratis;
 
+import io.quorate.common.FailureText;
 import io.quorate.consensus.codec.CommandCodec;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.log.AppliedState;
@@ -183,7 +184,7 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
                             (reply, failure) -> answer.complete(failure == null && reply.isSuccess()),
                             submissions.outcomes());
         } catch (IOException e) {
-            LOG.atInfo().addKeyValue("to", to).log("could not transfer Raft leadership: {}", e.getMessage());
+            LOG.atInfo().addKeyValue("to", to).log("could not transfer Raft leadership: {}", FailureText.of(e));
             answer.complete(false);
         }
     }

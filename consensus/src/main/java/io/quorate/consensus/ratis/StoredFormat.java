@@ -1,5 +1,6 @@
 package io.quorate.consensus.ratis;
 
+import io.quorate.common.FailureText;
 import io.quorate.consensus.model.ClusterState;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -58,7 +59,7 @@ final class StoredFormat {
             try {
                 content = SnapshotFile.read(file);
             } catch (IOException unreadable) {
-                LOG.atWarn().log("{}; the Raft log will stop when it loads this snapshot", unreadable.getMessage());
+                LOG.atWarn().log("{}; the Raft log will stop when it loads this snapshot", FailureText.of(unreadable));
                 continue;
             }
             if (content.requiredFormat() < minimum) {

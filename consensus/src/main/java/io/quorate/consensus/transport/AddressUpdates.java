@@ -39,6 +39,10 @@ public final class AddressUpdates {
         CompletableFuture<Void> unused = host.refresh().thenRunAsync(this::publish, serial);
     }
 
+    public String host() {
+        return host.name();
+    }
+
     public void stop() {
         unsubscribe.run();
         listener = addresses -> {};

@@ -1,5 +1,6 @@
 package io.quorate.consensus.transport;
 
+import io.quorate.common.FailureText;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -56,7 +57,7 @@ public final class HostName {
 
     /** Returns true if the host is an IP address. */
     public static boolean isLiteral(String host) {
-        return host.contains(":") || host.matches("[0-9.]+");
+        return FailureText.isIpAddress(host);
     }
 
     /** Works like {@link InetSocketAddress#InetSocketAddress(String, int)}, whose result is unresolved if the host is unknown. */
@@ -91,6 +92,10 @@ public final class HostName {
         return known;
     }
 
+    String name() {
+        return name;
+    }
+
     /** Returns the last addresses without a lookup. */
     public List<InetAddress> known() {
         return known;
@@ -115,6 +120,10 @@ public final class HostName {
 
     /** Starts a lookup unless one is running. The result completes when {@link #known} is worth using. */
     public synchronized CompletableFuture<Void> refresh() {
+        // An IP address needs no second lookup, whose thread could be late on a busy host.
+        if (isLiteral(name) && !known.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
         if (!isLookingUp) {
             isLookingUp = true;
             CompletableFuture<Boolean> isResolved = new CompletableFuture<>();

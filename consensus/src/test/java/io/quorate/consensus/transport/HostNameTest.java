@@ -38,6 +38,15 @@ class HostNameTest {
     }
 
     @Test
+    void an_ip_address_is_looked_up_only_once_and_so_is_never_late() {
+        HostName address = new HostName("127.0.0.2", this::lookUp);
+        answers.add("127.0.0.2");
+        assertThat(address.resolve()).hasSize(1);
+
+        assertThat(address.refresh()).isDone();
+    }
+
+    @Test
     @Timeout(60)
     void a_silent_name_server_delays_only_the_first_caller_and_its_late_answer_is_used() throws InterruptedException {
         host.remember(List.of(InetAddress.getLoopbackAddress()));

@@ -3,6 +3,7 @@ package io.quorate.agent.config;
 import io.quorate.agent.core.server.InitdbConfig;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -74,7 +75,7 @@ final class InitdbChecks {
                             .findFirst()
                             .or(() -> Optional.of("initdb " + run.summary()));
         } catch (IOException e) {
-            return Optional.of("could not run initdb: " + e.getMessage());
+            return Optional.of("could not run initdb: " + FailureText.of(e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return Optional.of("the check was interrupted");

@@ -2,6 +2,7 @@ package io.quorate.agent.config;
 
 import io.quorate.agent.os.BootId;
 import io.quorate.agent.os.LastServer;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
@@ -41,7 +42,7 @@ final class ThisMachine implements Machine {
     public Optional<String> whyNotListenable(Address address) {
         InetSocketAddress socketAddress = address.toSocketAddress();
         if (socketAddress.isUnresolved()) {
-            return Optional.of("could not resolve host name \"" + address.host() + "\"");
+            return Optional.of(FailureText.unresolved(address.host()));
         }
         try {
             listen(socketAddress);
@@ -49,7 +50,7 @@ final class ThisMachine implements Machine {
         } catch (BindException e) {
             return Optional.of(explain(e, socketAddress, address.host()));
         } catch (IOException e) {
-            return Optional.of("bind failed: " + e.getMessage());
+            return Optional.of("bind failed: " + FailureText.of(e));
         }
     }
 
@@ -70,7 +71,7 @@ final class ThisMachine implements Machine {
         } catch (BindException wrongAddress) {
             return host + " is not an address of this machine";
         } catch (IOException e) {
-            return "bind failed: " + e.getMessage();
+            return "bind failed: " + FailureText.of(e);
         }
         return address.getPort() < FIRST_UNPRIVILEGED_PORT
                 ? "bind failed: " + reason.getMessage()

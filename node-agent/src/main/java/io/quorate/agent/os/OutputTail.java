@@ -1,5 +1,6 @@
 package io.quorate.agent.os;
 
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -60,7 +61,7 @@ final class OutputTail {
                 lines.add(buffer, count);
             }
         } catch (IOException e) {
-            String note = "(could not read the rest of the program's output: " + e.getMessage() + ")";
+            String note = "(could not read the rest of the program's output: " + FailureText.of(e) + ")";
             byte[] bytes = note.getBytes(StandardCharsets.UTF_8);
             keep(bytes, bytes.length);
         }

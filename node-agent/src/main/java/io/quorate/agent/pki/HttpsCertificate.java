@@ -1,5 +1,6 @@
 package io.quorate.agent.pki;
 
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Path;
@@ -138,8 +139,9 @@ public final class HttpsCertificate {
                     : Der.sequence(Der.integer(BigInteger.ZERO), algorithmOf(expected), Der.octets(content));
             return KeyFactory.getInstance(expected.getAlgorithm()).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
         } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
-            throw new IdentityException("the private key in " + file + " is damaged, or does not match the "
-                    + expected.getAlgorithm() + " certificate in " + source.certificateFile() + ": " + e.getMessage());
+            throw new IdentityException(
+                    "the private key in " + file + " is damaged, or does not match the " + expected.getAlgorithm()
+                            + " certificate in " + source.certificateFile() + ": " + FailureText.of(e));
         }
     }
 

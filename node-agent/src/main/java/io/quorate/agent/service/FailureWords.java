@@ -5,6 +5,8 @@ import ch.qos.logback.classic.pattern.ThrowableProxyConverter;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.ThrowableProxy;
+import io.quorate.common.FailureText;
+import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
@@ -65,11 +67,20 @@ public final class FailureWords extends ThrowableProxyConverter {
     private static String summary(IThrowableProxy failure) {
         StringBuilder summary = new StringBuilder();
         for (IThrowableProxy each = failure; each != null; each = each.getCause()) {
-            String next = each.getMessage() == null ? each.getClassName() : each.getMessage();
+            String next = text(each);
             if (summary.indexOf(next) < 0) {
                 summary.append(summary.length() == 0 ? "" : ": ").append(next);
             }
         }
         return summary.toString().replace("\n", " ");
+    }
+
+    private static String text(IThrowableProxy failure) {
+        if (failure.getMessage() == null) {
+            return failure.getClassName();
+        }
+        return failure instanceof ThrowableProxy known && known.getThrowable() instanceof IOException cause
+                ? FailureText.of(cause)
+                : failure.getMessage();
     }
 }

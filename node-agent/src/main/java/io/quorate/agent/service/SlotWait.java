@@ -1,6 +1,7 @@
 package io.quorate.agent.service;
 
 import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.common.FailureText;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -117,7 +118,7 @@ public final class SlotWait {
         try {
             return check.run();
         } catch (IOException e) {
-            return new Risk(Optional.of(String.valueOf(e.getMessage())), List.of());
+            return new Risk(Optional.of(FailureText.of(e)), List.of());
         }
     }
 }

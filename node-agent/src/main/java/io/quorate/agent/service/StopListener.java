@@ -2,6 +2,7 @@ package io.quorate.agent.service;
 
 import io.quorate.agent.core.observation.StopLimit;
 import io.quorate.agent.os.DaemonThreads;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -138,7 +139,7 @@ public final class StopListener implements AutoCloseable {
         } catch (IOException | RuntimeException e) {
             // This thread must survive, because it also accepts the request to stop the node.
             LOG.atWarn().setCause(e).log("could not reload the agent configuration file");
-            caller.write(NodeStopRequest.FAILED + e.getMessage());
+            caller.write(NodeStopRequest.FAILED + FailureText.of(e));
         }
     }
 

@@ -5,6 +5,7 @@ import io.quorate.agent.core.decision.Wording;
 import io.quorate.agent.core.decision.operator.DeclareDown;
 import io.quorate.agent.core.decision.operator.OperatorRule;
 import io.quorate.agent.core.observation.ClusterView;
+import io.quorate.agent.network.rpc.CallFailure;
 import io.quorate.agent.network.rpc.OperatorCommands;
 import io.quorate.agent.network.rpc.Refusals;
 import io.quorate.agent.network.rpc.RequestChecks;
@@ -92,7 +93,7 @@ record DeclareDownCalls(NodeId self, Supplier<ClusterView> views, OperatorComman
         return "the agent of " + agent + " could not check " + node
                 + (failure.getCode() == Status.Code.UNIMPLEMENTED
                         ? ", because it is too old and must be upgraded"
-                        : " (" + failure.getCode() + ")");
+                        : ": " + CallFailure.describe(failure));
     }
 
     /**

@@ -11,6 +11,7 @@ import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.IdentityException;
 import io.quorate.agent.pki.JoinToken;
 import io.quorate.agent.pki.MemberIncarnation;
+import io.quorate.common.FailureText;
 import io.quorate.common.LegacyText;
 import io.quorate.consensus.codec.MemberCodec;
 import io.quorate.consensus.model.ClusterState;
@@ -121,8 +122,7 @@ public final class JoinProvisioner {
             try {
                 equipment.putSecrets(name, ByteString.copyFrom(SmallFiles.readAllBytes(secrets.resolve(name))));
             } catch (IOException e) {
-                throw lacking("could not read file \"" + secrets.resolve(name) + "\": "
-                        + e.getClass().getSimpleName());
+                throw lacking("could not read a secret: " + FailureText.of(e));
             }
         }
         return equipment;

@@ -6,6 +6,7 @@ import io.quorate.agent.core.observation.NodeState;
 import io.quorate.agent.core.observation.NodeStatus;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.monitor.LastWalMessage;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
@@ -89,7 +90,7 @@ record MemberProbe(NodeId self, Supplier<ClusterView> views, Receiver receiver, 
             now = receiver.lastFrom(member.id());
         } catch (IOException e) {
             return CompletableFuture.completedFuture(
-                    List.of(self + " could not check its WAL receiver: " + e.getMessage()));
+                    List.of(self + " could not check its WAL receiver: " + FailureText.of(e)));
         }
         if (now.isPresent()
                 && before.isPresent()

@@ -1,6 +1,7 @@
 package io.quorate.agent.api.grpc;
 
 import io.quorate.agent.postgres.session.RemoteProbe;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -32,9 +33,9 @@ final class PortProbe {
             return Optional.empty();
         } catch (IOException failure) {
             // Java has no exception class for ENETUNREACH, which a router reports for a site that is down.
-            return String.valueOf(failure.getMessage()).startsWith("Network is unreachable")
+            return FailureText.of(failure).startsWith("Network is unreachable")
                     ? Optional.empty()
-                    : Optional.of("could not be checked (" + failure.getMessage() + ")");
+                    : Optional.of("could not be checked (" + FailureText.of(failure) + ")");
         }
     }
 

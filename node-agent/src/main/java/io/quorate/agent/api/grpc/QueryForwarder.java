@@ -64,7 +64,7 @@ public final class QueryForwarder implements ServerInterceptor {
                 LocalApi.QUERIES.contains(method) && isEncrypted.getAsBoolean() ? channelTo(target) : Optional.empty();
         if (peer.isEmpty() || !permits.tryAcquire()) {
             call.close(
-                    Status.UNAVAILABLE.withDescription("the local agent does not forward " + method + " to " + target),
+                    Status.UNAVAILABLE.withDescription("the local agent does not forward this request to " + target),
                     new Metadata());
             return new ServerCall.Listener<>() {};
         }

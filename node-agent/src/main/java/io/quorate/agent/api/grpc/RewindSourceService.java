@@ -21,6 +21,7 @@ import io.quorate.agent.postgres.rejoin.SourceAgent;
 import io.quorate.agent.postgres.rejoin.SourceAgent.Question;
 import io.quorate.agent.postgres.rejoin.SourceAgent.Verdict;
 import io.quorate.agent.postgres.rejoin.UndecidedRelations;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Timeline;
@@ -122,7 +123,7 @@ public final class RewindSourceService extends RewindSourceServiceGrpc.RewindSou
             return reply.build();
         } catch (IOException | OperationFailed e) {
             LOG.atInfo().log("could not determine for a rewind why relation data is missing: {}", e.toString());
-            throw Refusals.refused("could not determine why relation data is missing: " + e.getMessage());
+            throw Refusals.refused("could not determine why relation data is missing: " + FailureText.of(e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw Status.UNAVAILABLE.withDescription("the agent is stopping").asRuntimeException();

@@ -1,6 +1,7 @@
 package io.quorate.agent.app.bootstrap;
 
 import io.quorate.agent.config.AgentConfig;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.ratis.RaftDirectory;
 import java.io.IOException;
 import java.util.Optional;
@@ -38,7 +39,7 @@ public final class FirstStart {
             }
         } catch (IOException e) {
             throw new JoinRefusal(
-                    "could not determine whether this node has been part of a cluster: " + e.getMessage());
+                    "could not determine whether this node has been part of a cluster: " + FailureText.of(e));
         }
     }
 
@@ -61,7 +62,7 @@ public final class FirstStart {
             files.writeToken(new BootstrapRecord(config.cluster(), config.node(), word, new TreeSet<>())
                     .withBootstrapUntil(lastDay));
         } catch (IOException e) {
-            throw new JoinRefusal("could not write the bootstrap request to the state directory: " + e.getMessage());
+            throw new JoinRefusal("could not write the bootstrap request to the state directory: " + FailureText.of(e));
         }
     }
 

@@ -10,6 +10,7 @@ import io.quorate.agent.config.Address;
 import io.quorate.agent.network.transport.AgentTransport;
 import io.quorate.agent.network.transport.JoinTokenTransport;
 import io.quorate.agent.pki.JoinToken;
+import io.quorate.common.FailureText;
 import io.quorate.proto.v1.ClusterServiceGrpc;
 import io.quorate.proto.v1.Equipment;
 import io.quorate.proto.v1.JoinReply;
@@ -193,7 +194,7 @@ public final class JoinClient {
                 return "is not listening: start its agent first";
             }
             if (cause instanceof UnknownHostException) {
-                return "could not resolve the host name";
+                return FailureText.of(cause);
             }
             if (cause instanceof NotSslRecordException) {
                 return "does not use TLS: its agent has no certificate authority, or is configured with 'transport: plaintext'";

@@ -6,6 +6,7 @@ import io.quorate.agent.feature.quorumrecovery.RecoveryFiles;
 import io.quorate.agent.feature.quorumrecovery.RecoveryOrder;
 import io.quorate.agent.feature.quorumrecovery.RecoveryOrders;
 import io.quorate.agent.feature.quorumrecovery.RecoveryRefusal;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.codec.CodecException;
 import io.quorate.consensus.codec.MemberCodec;
 import io.quorate.consensus.model.Member;
@@ -52,7 +53,7 @@ public final class JoinPreparation {
 
         } catch (IOException e) {
             throw new JoinRefusal(
-                    "could not determine whether this node has been part of a cluster: " + e.getMessage());
+                    "could not determine whether this node has been part of a cluster: " + FailureText.of(e));
         }
     }
 
@@ -170,7 +171,8 @@ public final class JoinPreparation {
         } catch (CodecException | RecoveryRefusal e) {
             throw new JoinRefusal("invalid response from the cluster: " + e.getMessage());
         } catch (IOException e) {
-            throw new JoinRefusal("could not write the cluster's response to the state directory: " + e.getMessage());
+            throw new JoinRefusal(
+                    "could not write the cluster's response to the state directory: " + FailureText.of(e));
         }
     }
 

@@ -7,6 +7,7 @@ import io.quorate.agent.config.ConnectionString;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.config.PostgresBinaries;
 import io.quorate.agent.feature.standbycluster.SourceCheck;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -115,7 +116,7 @@ final class AdoptCheckCommand implements Callable<Integer> {
             report.lines().forEach(spec.commandLine().getOut()::println);
             return report.isReady() ? AgentExit.OK : AgentExit.PRECONDITION;
         } catch (IOException e) {
-            spec.commandLine().getErr().println("could not check this host: " + e.getMessage());
+            spec.commandLine().getErr().println("could not check this host: " + FailureText.of(e));
             return AgentExit.PRECONDITION;
         }
     }

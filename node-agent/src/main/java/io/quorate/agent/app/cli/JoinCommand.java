@@ -14,6 +14,7 @@ import io.quorate.agent.pki.JoinToken;
 import io.quorate.agent.pki.JoinTokenException;
 import io.quorate.agent.pki.MemberIncarnation;
 import io.quorate.common.CloneOptions;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.model.Member;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -142,7 +143,7 @@ final class JoinCommand implements Callable<Integer> {
             err.println("cannot join: " + refusal.getMessage());
             return AgentExit.NOT_FOUNDED.code();
         } catch (IdentityException | IOException unusable) {
-            err.println("cannot join: " + unusable.getMessage());
+            err.println("cannot join: " + FailureText.of(unusable));
             return AgentExit.PRECONDITION.code();
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();

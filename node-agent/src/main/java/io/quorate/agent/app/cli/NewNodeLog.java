@@ -7,6 +7,7 @@ import io.quorate.agent.config.NodeFile;
 import io.quorate.agent.core.server.ServerLogConfig;
 import io.quorate.agent.postgres.datadir.FormerServerLog;
 import io.quorate.agent.postgres.datadir.ServerOutput;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -98,7 +99,7 @@ record NewNodeLog(Optional<Path> directory, boolean isRotated) {
                         owner.getName().equals("root") ? Files.getOwner(configFile, LinkOption.NOFOLLOW_LINKS) : owner);
             }
         } catch (ConfigException | IOException e) {
-            err.println("warning: could not make the server log readable by the group adm: " + e.getMessage());
+            err.println("warning: could not make the server log readable by the group adm: " + FailureText.of(e));
         }
     }
 

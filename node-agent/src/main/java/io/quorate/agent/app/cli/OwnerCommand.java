@@ -3,6 +3,7 @@ package io.quorate.agent.app.cli;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.LoadedConfig;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.FileSystemException;
@@ -48,7 +49,7 @@ abstract class OwnerCommand implements Callable<Integer> {
             }
             return exitCodeAsOwner.orElse(AgentExit.OK.code());
         } catch (IOException e) {
-            err.println(spec.name() + " failed: " + (e instanceof FileSystemException ? e : e.getMessage()));
+            err.println(spec.name() + " failed: " + (e instanceof FileSystemException ? e : FailureText.of(e)));
             return AgentExit.PRECONDITION.code();
         }
     }

@@ -13,6 +13,7 @@ import io.quorate.agent.feature.quorumrecovery.RecoveryRefusal;
 import io.quorate.agent.network.transport.LocalTransport;
 import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.pki.IdentityException;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.MoveCounts;
 import io.quorate.consensus.model.NodeId;
@@ -212,7 +213,7 @@ final class RecoverQuorumCommand implements Callable<Integer> {
             running = RunningAgents.among(
                     others, agent, LocalTransport.of(agent, false).connections());
         } catch (IdentityException | IOException e) {
-            throw new RecoveryRefusal("could not check whether the other agents are stopped: " + e.getMessage());
+            throw new RecoveryRefusal("could not check whether the other agents are stopped: " + FailureText.of(e));
         }
         if (!running.isEmpty()) {
             throw new RecoveryRefusal(

@@ -5,6 +5,7 @@ import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.core.server.ServerConfig;
 import io.quorate.agent.feature.backup.restore.IsolatedCopy;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -76,7 +77,7 @@ final class RehearseCommand implements Callable<Integer> {
                     ? exitCodeAsOwner.get()
                     : run(agent.get().toServerSettings(), err).print(spec);
         } catch (IOException e) {
-            err.println(spec.name() + ": " + e.getMessage());
+            err.println(spec.name() + ": " + FailureText.of(e));
             return AgentExit.PRECONDITION.code();
         }
     }

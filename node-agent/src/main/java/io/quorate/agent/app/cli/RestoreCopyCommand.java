@@ -10,6 +10,7 @@ import io.quorate.agent.os.Volume;
 import io.quorate.agent.postgres.backup.BackupPlan;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.SettingsCopy;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -94,7 +95,7 @@ final class RestoreCopyCommand implements Callable<Integer> {
             }
             return run(agent, err);
         } catch (IOException e) {
-            err.println(NAME + ": " + e.getMessage());
+            err.println(NAME + ": " + FailureText.of(e));
             return AgentExit.PRECONDITION.code();
         }
     }

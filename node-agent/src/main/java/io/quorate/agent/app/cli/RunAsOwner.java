@@ -6,6 +6,7 @@ import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
 import io.quorate.agent.service.AgentLock;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -167,7 +168,7 @@ final class RunAsOwner {
             }
             return Optional.of(exitCode);
         } catch (IOException e) {
-            err.println("run this command as user " + user + " (" + e.getMessage() + ")");
+            err.println("run this command as user " + user + " (" + FailureText.of(e) + ")");
             return Optional.of(AgentExit.PRECONDITION.code());
         }
     }

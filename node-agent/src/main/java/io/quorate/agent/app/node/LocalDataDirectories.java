@@ -27,6 +27,7 @@ import io.quorate.agent.os.LastServer;
 import io.quorate.agent.os.ProcUptimeClock;
 import io.quorate.agent.service.AgentLock;
 import io.quorate.agent.service.ShippedLibraries;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.MemberKind;
@@ -110,7 +111,7 @@ public final class LocalDataDirectories implements DataDirectoryOperations {
                         "this node already belongs to a cluster: use 'clusterctl restore' for a point-in-time recovery of that cluster");
             }
         } catch (IOException notKnown) {
-            return refused("could not determine whether this node belongs to a cluster: " + notKnown.getMessage());
+            return refused("could not determine whether this node belongs to a cluster: " + FailureText.of(notKnown));
         }
         return report(new FreshRestore(config.toServerSettings(), ServerAccount.ofAgent(), point, use).run(progress));
     }
@@ -153,7 +154,7 @@ public final class LocalDataDirectories implements DataDirectoryOperations {
                 agentLock.get().close();
             }
         } catch (IOException | RecoveryRefusal notKnown) {
-            return refused("could not determine whether an agent is running: " + notKnown.getMessage());
+            return refused("could not determine whether an agent is running: " + FailureText.of(notKnown));
         }
     }
 

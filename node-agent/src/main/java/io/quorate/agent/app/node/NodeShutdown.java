@@ -9,6 +9,7 @@ import io.quorate.agent.core.server.ServerAccount;
 import io.quorate.agent.os.DataDirectoryProcesses;
 import io.quorate.agent.os.LeftOverPrograms;
 import io.quorate.agent.service.AgentLock;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -59,7 +60,7 @@ public final class NodeShutdown {
                     local.guards().filter(this::isGuardStillRunning).isPresent();
             return isGuardStillRunning ? Optional.of("a guard process did not exit") : Optional.empty();
         } catch (IOException | UncheckedIOException e) {
-            return Optional.of("could not determine which processes are running: " + e.getMessage());
+            return Optional.of("could not determine which processes are running: " + FailureText.of(e));
         }
     }
 

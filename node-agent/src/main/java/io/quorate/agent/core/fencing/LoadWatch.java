@@ -5,6 +5,7 @@ import io.quorate.agent.os.ProcessStatus;
 import io.quorate.agent.os.scheduling.LoadProtection;
 import io.quorate.agent.os.scheduling.Protection;
 import io.quorate.agent.os.scheduling.ProtectionMethod;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -87,7 +88,7 @@ public final class LoadWatch {
         try {
             protection.adopt(postmaster);
         } catch (IOException e) {
-            warn("could not apply the load protection to postmaster " + postmaster + ": " + e.getMessage());
+            warn("could not apply the load protection to postmaster " + postmaster + ": " + FailureText.of(e));
         }
     }
 
@@ -105,7 +106,7 @@ public final class LoadWatch {
                 maxConnections = connectionLimit.read();
                 limitedPostmaster = postmaster;
             } catch (IOException e) {
-                warn(String.valueOf(e.getMessage()));
+                warn(FailureText.of(e));
             }
         }
         return Math.max(present, maxConnections);

@@ -4,6 +4,7 @@ import io.quorate.agent.os.BootClock;
 import io.quorate.agent.os.BootId;
 import io.quorate.agent.os.DataDirectoryProcesses;
 import io.quorate.agent.os.LastServer;
+import io.quorate.agent.os.SmallFiles;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -122,7 +123,7 @@ final class StopTimeMeasurement {
     private Duration measureOneRun(Path data) throws IOException, InterruptedException {
         Process server = new ProcessBuilder("sh", "-c", SERVER, "sh", directory.toString())
                 .redirectInput(new File("/dev/null"))
-                .redirectError(ProcessBuilder.Redirect.DISCARD)
+                .redirectError(ProcessBuilder.Redirect.appendTo(errors().toFile()))
                 .start();
         DataDirectoryProcesses processes =
                 new DataDirectoryProcesses(data, LastServer.in(directory.resolve("lease"), boot), () -> false);
@@ -147,12 +148,26 @@ final class StopTimeMeasurement {
         return RESOLUTION.multipliedBy(Long.parseLong(line.replace(".", "")));
     }
 
-    private static void awaitReady(Process process, BooleanSupplier condition, String what)
+    /** Returns the file with the error output of the guard, which the dummy server shares. */
+    private Path errors() {
+        return directory.resolve("lease").resolve("guard.log");
+    }
+
+    private void awaitReady(Process process, BooleanSupplier condition, String what)
             throws IOException, InterruptedException {
         long start = System.nanoTime();
         while (!condition.getAsBoolean()) {
             if (!process.isAlive() || System.nanoTime() - start > READY_TIMEOUT.toNanos()) {
-                throw new IOException(what + " was not ready within " + READY_TIMEOUT.toSeconds() + " s");
+                String output =
+                        Files.exists(errors()) ? SmallFiles.readString(errors()).strip() : "";
+                throw new IOException(what
+                        + (process.isAlive()
+                                ? " was not ready within " + READY_TIMEOUT.toSeconds() + " s"
+                                : " has exited")
+                        + output.lines()
+                                .reduce((earlier, later) -> later)
+                                .map(line -> ": " + line)
+                                .orElse(""));
             }
             Thread.sleep(POLL_MILLIS);
         }

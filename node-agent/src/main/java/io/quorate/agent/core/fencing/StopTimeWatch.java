@@ -4,6 +4,7 @@ import io.quorate.agent.os.BootClock;
 import io.quorate.agent.os.BootId;
 import io.quorate.agent.os.Task;
 import io.quorate.agent.os.TaskRunner;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -86,7 +87,7 @@ public final class StopTimeWatch implements AutoCloseable {
             current = before.afterMeasurement(measurement.run());
             logIfChanged(before, current);
         } catch (IOException | RuntimeException failed) {
-            current = before.afterFailure(Objects.requireNonNullElse(failed.getMessage(), failed.toString()));
+            current = before.afterFailure(Objects.requireNonNullElse(FailureText.of(failed), failed.toString()));
             if (!before.failure().equals(current.failure())) {
                 LOG.atWarn().setCause(failed).log("could not measure the guard's stop time; retrying");
             }

@@ -15,6 +15,7 @@ import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.agent.postgres.format.StoredCatalog;
 import io.quorate.agent.postgres.rejoin.DataDirectorySwap;
 import io.quorate.agent.postgres.session.ExternalSocket;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -96,7 +97,7 @@ public final class AdoptionPreflight {
                 }
             }
         } catch (IOException | OperationFailed e) {
-            draft.refuse("could not examine the data directory: " + e.getMessage());
+            draft.refuse("could not examine the data directory: " + FailureText.of(e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             draft.refuse("the examination was interrupted");
@@ -134,7 +135,7 @@ public final class AdoptionPreflight {
             } catch (IOException e) {
                 draft.warn("could not query the running server as role "
                         + context.settings().superuser() + " ("
-                        + e.getMessage() + "), so this report may lack roles and unlogged tables that have changed"
+                        + FailureText.of(e) + "), so this report may lack roles and unlogged tables that have changed"
                         + " since the last checkpoint. Run CHECKPOINT before this command");
             }
         }

@@ -6,6 +6,7 @@ import io.quorate.agent.postgres.format.Catalog;
 import io.quorate.agent.postgres.format.StoredCatalog;
 import io.quorate.agent.postgres.session.ServerSessions;
 import io.quorate.agent.postgres.session.UpstreamConfig;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,7 +49,7 @@ final class CatalogPreflight {
             new UnloggedTables(deadline.atMost(TABLES_LIMIT), draft.isComplete()).check(draft, catalog, stored);
         } catch (IOException e) {
             draft.warnOfDataLoss("could not read the system catalogs, so the roles, the databases and the unlogged"
-                    + " tables, which lose their rows, were not checked: " + e.getMessage());
+                    + " tables, which lose their rows, were not checked: " + FailureText.of(e));
         }
     }
 

@@ -4,6 +4,7 @@ import io.quorate.agent.os.NameList;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.format.Catalog;
 import io.quorate.agent.postgres.format.StoredCatalog;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 
 /** Finds the unlogged tables that have rows, in all databases and within a time limit. An instance is used once. */
@@ -37,7 +38,7 @@ final class UnloggedTables {
                     examine(database, catalog, stored);
                 }
             } catch (IOException e) {
-                notExamined.add("database " + database.name() + " (" + e.getMessage() + ")");
+                notExamined.add("database " + database.name() + " (" + FailureText.of(e) + ")");
             }
         }
         if (!withRows.isEmpty()) {
@@ -73,7 +74,7 @@ final class UnloggedTables {
                 withRows.add(name);
             }
         } catch (IOException e) {
-            notExamined.add(name + " (" + e.getMessage() + ")");
+            notExamined.add(name + " (" + FailureText.of(e) + ")");
         }
         return true;
     }

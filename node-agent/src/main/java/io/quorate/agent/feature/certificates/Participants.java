@@ -1,6 +1,7 @@
 package io.quorate.agent.feature.certificates;
 
 import io.grpc.Status;
+import io.quorate.agent.network.rpc.CallFailure;
 import io.quorate.agent.network.transport.AgentTransport;
 import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
@@ -47,6 +48,6 @@ record Participants(Function<NodeId, RotationParticipant> participant) {
             return String.valueOf(status.getDescription());
         }
         return AgentTransport.certificateErrorIn(failure)
-                .orElse("the agent does not respond (" + status.getCode() + ")");
+                .orElse("the agent does not respond: " + CallFailure.describe(status));
     }
 }

@@ -10,6 +10,7 @@ import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.SettingsCopy;
 import io.quorate.agent.postgres.rejoin.RetainedDirectories;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -77,7 +78,8 @@ final class StandaloneServer {
         try {
             text = rules.text();
         } catch (IOException | OperationFailed e) {
-            report.add("warning: review pg_hba.conf, because this node's rules could not be read: " + e.getMessage());
+            report.add(
+                    "warning: review pg_hba.conf, because this node's rules could not be read: " + FailureText.of(e));
             return false;
         }
         boolean isComplete = RawText.readable(text).lines().toList().containsAll(last.hbaLines());
@@ -114,7 +116,7 @@ final class StandaloneServer {
             adopted = new AdoptionSettings(context.files().state()).read();
             return new ClusterSettings(adopted, SettingsCopy.read(last).orElse(PostgresSettings.NONE));
         } catch (IOException damaged) {
-            report.add("warning: the following report is incomplete: " + damaged.getMessage());
+            report.add("warning: the following report is incomplete: " + FailureText.of(damaged));
             return new ClusterSettings(adopted, adopted.orElse(PostgresSettings.NONE));
         }
     }

@@ -3,6 +3,7 @@ package io.quorate.agent.feature.quorumrecovery;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentConfig.Directories;
 import io.quorate.agent.config.HostChange;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.command.ClusterCommand.RecoverCluster;
 import io.quorate.consensus.log.AppliedState;
 import io.quorate.consensus.model.ClusterState;
@@ -176,7 +177,7 @@ public final class RecoveryOrders {
         try {
             files.writeOrder(order);
         } catch (IOException e) {
-            throw new RecoveryRefusal("could not write the recovery order: " + e.getMessage());
+            throw new RecoveryRefusal("could not write the recovery order: " + FailureText.of(e));
         }
         return files.orderFile();
     }
@@ -248,7 +249,7 @@ public final class RecoveryOrders {
         try {
             return files.readOrder();
         } catch (IOException e) {
-            throw new RecoveryRefusal(String.valueOf(e.getMessage()));
+            throw new RecoveryRefusal(FailureText.of(e));
         }
     }
 

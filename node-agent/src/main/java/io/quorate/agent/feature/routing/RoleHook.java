@@ -8,6 +8,7 @@ import io.quorate.agent.os.NormalPriority;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
 import io.quorate.common.EventCode;
+import io.quorate.common.FailureText;
 import io.quorate.common.SecretMask;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.NodeId;
@@ -156,7 +157,7 @@ public final class RoleHook implements AutoCloseable {
                                     true)
                             .summary());
         } catch (IOException | UncheckedIOException e) {
-            return Optional.of("could not be started: " + e.getMessage());
+            return Optional.of("could not be started: " + FailureText.of(e));
         }
     }
 

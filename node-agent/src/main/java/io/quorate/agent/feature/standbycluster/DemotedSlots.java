@@ -8,6 +8,7 @@ import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.slots.ConsumerSlots;
 import io.quorate.agent.postgres.slots.SeenSlots;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.model.PermanentSlot;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -47,7 +48,7 @@ final class DemotedSlots {
                                         deadline)) {
             return Optional.of(ConsumerSlots.logicalNames(primary));
         } catch (SQLException e) {
-            LOG.atWarn().addKeyValue("reason", e.getMessage()).log("could not list the primary's replication slots");
+            LOG.atWarn().addKeyValue("reason", FailureText.of(e)).log("could not list the primary's replication slots");
             return Optional.empty();
         }
     }

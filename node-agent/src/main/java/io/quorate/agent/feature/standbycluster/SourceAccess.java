@@ -8,6 +8,7 @@ import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.UpstreamConfig;
+import io.quorate.common.FailureText;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.host.HbaRule;
 import io.quorate.consensus.model.ClusterState;
@@ -155,7 +156,7 @@ final class SourceAccess {
                         context.settings().userHba());
             }
         } catch (SQLException | OperationFailed e) {
-            obstacle = Optional.of(String.valueOf(e.getMessage()));
+            obstacle = Optional.of(FailureText.of(e));
             isObstacleLasting = e instanceof OperationFailed;
         }
     }

@@ -6,6 +6,7 @@ import io.quorate.agent.os.Programs;
 import io.quorate.agent.postgres.fitness.CatalogQueries;
 import io.quorate.agent.postgres.rejoin.CloneLayout;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -120,7 +121,7 @@ final class SourceContents {
             String unused = server.text(OPEN_FILES);
         } catch (SQLException e) {
             refusals.accept(
-                    "the source cannot read its whole data directory, so a clone would fail: " + e.getMessage());
+                    "the source cannot read its whole data directory, so a clone would fail: " + FailureText.of(e));
         }
         SourceCheck.column(server, INCLUDES).stream()
                 .filter(path -> Files.notExists(Path.of(path)))

@@ -16,6 +16,7 @@ import io.quorate.agent.postgres.session.ServerSessions;
 import io.quorate.agent.postgres.session.SourceTls;
 import io.quorate.agent.postgres.session.StandbyPosition;
 import io.quorate.agent.postgres.session.UpstreamConfig;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Member;
@@ -140,10 +141,10 @@ final class SourceProbe implements AutoCloseable {
                 return askHost(host, needsStandbys);
             }
             if (SourceTls.INVALID_FILES.equals(e.getSQLState())) {
-                return new Unknown(host, "was not checked (" + e.getMessage() + ")", Cause.ERROR);
+                return new Unknown(host, "was not checked (" + FailureText.of(e) + ")", Cause.ERROR);
             }
             Cause cause = causeOf(e, hasLoggedIn);
-            String message = String.valueOf(e.getMessage()).replaceFirst("(?s)(\\. |\\.?\n|\\.$).*", "");
+            String message = FailureText.of(e).replaceFirst("(?s)(\\. |\\.?\n|\\.$).*", "");
             return new Unknown(
                     host,
                     (cause == Cause.SILENT ? "does not respond (" : "is running, but its role is unknown (") + message

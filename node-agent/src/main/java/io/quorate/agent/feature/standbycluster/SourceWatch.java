@@ -17,6 +17,7 @@ import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import io.quorate.agent.postgres.slots.SeenSlots;
 import io.quorate.common.EventCode;
+import io.quorate.common.FailureText;
 import io.quorate.common.ProblemCode;
 import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.log.AppliedState;
@@ -135,7 +136,7 @@ final class SourceWatch implements AutoCloseable {
             }
             return !isSearching;
         } catch (OperationFailed | SQLException e) {
-            throw new IOException(e.getMessage(), e);
+            throw new IOException(FailureText.of(e), e);
         }
     }
 

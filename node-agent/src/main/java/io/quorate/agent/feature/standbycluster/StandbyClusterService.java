@@ -21,6 +21,7 @@ import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.slots.SeenSlots;
 import io.quorate.agent.postgres.wal.WalSegments;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.ProposalOutcome;
@@ -136,7 +137,7 @@ public final class StandbyClusterService extends StandbyClusterServiceGrpc.Stand
                 SourceContents.subscriptions(session).ifPresent(warnings::add);
             }
         } catch (IOException | SQLException e) {
-            warnings.add(self + " could not list all differences, slots and subscriptions: " + e.getMessage());
+            warnings.add(self + " could not list all differences, slots and subscriptions: " + FailureText.of(e));
         }
         return warnings.stream().map(text -> "warning: " + text).toList();
     }
@@ -284,7 +285,7 @@ public final class StandbyClusterService extends StandbyClusterServiceGrpc.Stand
                     context.orElseThrow(() -> Refusals.refused(Refusals.NO_SERVER)),
                     views.get().state());
         } catch (IOException | SQLException | OperationFailed e) {
-            return RoleChange.of(Verdict.NOT_YET, self + " could not run the checks: " + e.getMessage(), List.of());
+            return RoleChange.of(Verdict.NOT_YET, self + " could not run the checks: " + FailureText.of(e), List.of());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return RoleChange.of(Verdict.NOT_YET, "the agent of " + self + " is stopping", List.of());

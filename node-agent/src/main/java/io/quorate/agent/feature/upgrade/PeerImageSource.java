@@ -3,6 +3,7 @@ package io.quorate.agent.feature.upgrade;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.quorate.agent.network.peer.PeerChannels;
+import io.quorate.agent.network.rpc.CallFailure;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.standbyupgrade.ImageSource;
 import io.quorate.consensus.log.ClusterLog;
@@ -68,7 +69,8 @@ final class PeerImageSource implements ImageSource {
                 }
                 if (retries.hasPassed()) {
                     throw new IOException(
-                            "could not fetch the standby image from " + replacement.holder() + ": " + e.getMessage(),
+                            "could not fetch the standby image from " + replacement.holder() + ": "
+                                    + CallFailure.describe(e.getStatus()),
                             e);
                 }
                 pause();

@@ -3,6 +3,7 @@ package io.quorate.agent.network.peer;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.quorate.agent.network.transport.AgentTransport;
+import io.quorate.common.FailureText;
 import java.net.UnknownHostException;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -30,8 +31,8 @@ final class CallCompletionObserver<T> implements StreamObserver<T> {
     }
 
     private static Optional<String> reason(Status status) {
-        if (status.getCause() instanceof UnknownHostException) {
-            return Optional.of("could not resolve its host name");
+        if (status.getCause() instanceof UnknownHostException unknown) {
+            return Optional.of(FailureText.of(unknown));
         }
         return status.getCode() == Status.Code.UNAUTHENTICATED
                 ? Optional.ofNullable(status.getDescription())

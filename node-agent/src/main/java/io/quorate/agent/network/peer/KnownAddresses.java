@@ -4,6 +4,7 @@ import io.quorate.agent.config.Address;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.StateFile;
 import io.quorate.agent.pki.HostAddress;
+import io.quorate.common.LocalApi;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.transport.HostName;
 import java.io.IOException;
@@ -21,14 +22,13 @@ import org.slf4j.LoggerFactory;
  */
 public record KnownAddresses(Path stateDirectory, ClusterLog log) {
     private static final Logger LOG = LoggerFactory.getLogger(KnownAddresses.class);
-    private static final String FILE = "known-addresses";
 
     /** Makes this process use the stored addresses for names that it cannot resolve. A damaged file does not prevent the start. */
     public static void install(Path stateDirectory) {
         PeerResolver.install();
         try {
             for (String line : StateFile.skipDamagedLines(
-                    stateDirectory.resolve(FILE), StandardCharsets.ISO_8859_1, Optional::of)) {
+                    stateDirectory.resolve(LocalApi.ADDRESSES_FILE), StandardCharsets.ISO_8859_1, Optional::of)) {
                 List<String> words = List.of(line.split(" ", -1));
                 HostName.of(words.get(0))
                         .remember(words.stream()
@@ -50,6 +50,7 @@ public record KnownAddresses(Path stateDirectory, ClusterLog log) {
                         && !HostName.of(host).resolve().isEmpty())
                 .map(host -> host + " " + String.join(" ", HostName.of(host).knownAsText()) + "\n")
                 .collect(Collectors.joining());
-        boolean unused = !text.isEmpty() && DurableFiles.ofAgent().writeChanged(stateDirectory.resolve(FILE), text);
+        boolean unused = !text.isEmpty()
+                && DurableFiles.ofAgent().writeChanged(stateDirectory.resolve(LocalApi.ADDRESSES_FILE), text);
     }
 }

@@ -52,7 +52,7 @@ final class PeerResolver extends NameResolverProvider {
                     if (addresses.isEmpty()) {
                         listener.onError(Status.UNAVAILABLE
                                 .withDescription("Unable to resolve host " + target)
-                                .withCause(new UnknownHostException(target)));
+                                .withCause(new UnknownHostException(updates.host())));
                     } else {
                         listener.onResult(ResolutionResult.newBuilder()
                                 .setAddressesOrError(StatusOr.fromValue(addresses.stream()

@@ -7,6 +7,7 @@ import io.quorate.agent.network.transport.TlsMigrationStage;
 import io.quorate.agent.os.Scheduler;
 import io.quorate.agent.os.Task;
 import io.quorate.agent.pki.IdentityException;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -88,7 +89,7 @@ public final class TransportReconciler {
             }
             return transport.stage() == TlsMigrationStage.DONE && found.isEmpty();
         } catch (IOException | IdentityException | RuntimeException e) {
-            problem = Optional.of("could not write the agent's TLS files: " + e.getMessage());
+            problem = Optional.of("could not write the agent's TLS files: " + FailureText.of(e));
             throw e;
         }
     }

@@ -277,10 +277,7 @@ public final class CallerGate implements ServerInterceptor {
         if (allowed.contains(caller.role())) {
             return Optional.empty();
         }
-        String name = method.substring(method.indexOf('/') + 1);
-        // A restore uses the same method, and the request has not been read yet.
-        String what = name.equals("UpgradeServer") ? "a restore or a change of the major version" : name;
-        return Optional.of(Status.PERMISSION_DENIED.withDescription(caller.describe() + ": " + what + " requires "
+        return Optional.of(Status.PERMISSION_DENIED.withDescription(caller.describe() + ": this request requires "
                 + (allowed.contains(Role.OPERATOR) ? "the operator role" : "the node role")));
     }
 

@@ -1,5 +1,6 @@
 package io.quorate.agent.os.scheduling;
 
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -110,7 +111,7 @@ final class DelegatedGroups {
             write(group.resolve(PROCESSES), Long.toString(pid));
         } catch (IOException e) {
             if (ProcessHandle.of(pid).isPresent()) {
-                throw new IOException("could not move process " + pid + " to " + group + ": " + e.getMessage(), e);
+                throw new IOException("could not move process " + pid + " to " + group + ": " + FailureText.of(e), e);
             }
         }
     }
@@ -123,7 +124,7 @@ final class DelegatedGroups {
         try {
             write(file, value);
         } catch (IOException e) {
-            LOG.atWarn().log("could not write \"{}\" to {}: {}", value, file, e.getMessage());
+            LOG.atWarn().log("could not write \"{}\" to {}: {}", value, file, FailureText.of(e));
         }
     }
 

@@ -3,6 +3,7 @@ package io.quorate.agent.os.scheduling;
 import io.quorate.agent.os.NormalPriority;
 import io.quorate.agent.os.ProcessStatus;
 import io.quorate.agent.os.SchedulingClass;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -62,7 +63,7 @@ public final class LoadProtection {
                     ProcessStatus.of(pid).filter(ProcessStatus::isPostgres).isPresent());
             return Optional.of(delegated);
         } catch (IOException | UncheckedIOException e) {
-            LOG.atInfo().log("could not create a separate control group for PostgreSQL: {}", e.getMessage());
+            LOG.atInfo().log("could not create a separate control group for PostgreSQL: {}", FailureText.of(e));
             return Optional.empty();
         }
     }
@@ -72,7 +73,7 @@ public final class LoadProtection {
             PriorityCommands.requireRealTime();
             return true;
         } catch (IOException e) {
-            LOG.atInfo().log("a real-time priority is not available: {}", e.getMessage());
+            LOG.atInfo().log("a real-time priority is not available: {}", FailureText.of(e));
             return false;
         }
     }
@@ -82,7 +83,7 @@ public final class LoadProtection {
             PriorityCommands.makeAgentRealTime();
             return true;
         } catch (IOException e) {
-            LOG.atWarn().log("could not give the agent a real-time priority: {}", e.getMessage());
+            LOG.atWarn().log("could not give the agent a real-time priority: {}", FailureText.of(e));
             return false;
         }
     }
@@ -131,7 +132,7 @@ public final class LoadProtection {
                 target.adopt(child);
             }
         } catch (IOException e) {
-            LOG.atInfo().log("PostgreSQL stays in the control group in which it was started: {}", e.getMessage());
+            LOG.atInfo().log("PostgreSQL stays in the control group in which it was started: {}", FailureText.of(e));
         }
     }
 

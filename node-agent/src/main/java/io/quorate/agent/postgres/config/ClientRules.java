@@ -6,6 +6,7 @@ import io.quorate.agent.postgres.config.HbaText.Sockets;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.session.ServerSessions;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -99,7 +100,7 @@ public final class ClientRules {
             own = HbaLines.of(settings.userHba());
         } catch (IOException e) {
             return List.of("could not check " + settings.userHba() + " for local rules with trust, which would now"
-                    + " take effect: " + e.getMessage() + "; correct that file first");
+                    + " take effect: " + FailureText.of(e) + "; correct that file first");
         }
         return new LocalRules(own)
                 .trusting().stream()

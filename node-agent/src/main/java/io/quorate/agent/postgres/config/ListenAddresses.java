@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.config;
 
+import io.quorate.common.FailureText;
 import io.quorate.consensus.transport.HostName;
 import java.io.IOException;
 import java.net.Inet4Address;
@@ -81,7 +82,7 @@ final class ListenAddresses {
             List<InetAddress> found = HostName.of(each).resolve();
             addresses.addAll(found);
             if (found.isEmpty()) {
-                problems.add("PostgreSQL does not listen on \"" + each + "\": could not resolve the host name");
+                problems.add("PostgreSQL does not listen on \"" + each + "\": " + FailureText.unresolved(each));
             }
         }
         return addresses;

@@ -4,6 +4,7 @@ import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.model.SettingsVersion;
 import java.io.IOException;
 import java.util.HashMap;
@@ -52,7 +53,7 @@ public final class SettingsInstallation {
         } catch (IOException | OperationFailed e) {
             LOG.atWarn()
                     .addKeyValue("node", context.settings().node())
-                    .addKeyValue("reason", e.getMessage())
+                    .addKeyValue("reason", FailureText.of(e))
                     .log(
                             "could not install the latest cluster-wide parameters; PostgreSQL starts with an older version");
         }

@@ -5,6 +5,7 @@ import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
 import io.quorate.agent.os.StateFile;
+import io.quorate.common.FailureText;
 import io.quorate.common.ProblemCode;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -258,7 +259,7 @@ public final class DataIncarnation {
             String createdAt = run.output().strip().replace(' ', '_');
             return run.isSuccess() && createdAt.matches("[0-9]{4}-\\S+") ? createdAt : UNKNOWN;
         } catch (IOException e) {
-            LOG.atDebug().log("could not run stat: {}", e.getMessage());
+            LOG.atDebug().log("could not run stat: {}", FailureText.of(e));
             return UNKNOWN;
         }
     }

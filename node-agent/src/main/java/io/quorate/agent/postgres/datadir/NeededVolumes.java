@@ -6,6 +6,7 @@ import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.os.MountTable;
 import io.quorate.agent.os.StateFile;
 import io.quorate.agent.postgres.datadir.MissingVolume.Cause;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -149,7 +150,7 @@ public final class NeededVolumes {
             unwritten = Optional.empty();
         } catch (IOException e) {
             unwritten = Optional.of(records);
-            warnOnce("could not write " + files.volumes() + ": " + e.getClass().getSimpleName());
+            warnOnce("could not write " + files.volumes() + ": " + FailureText.of(e));
         }
     }
 

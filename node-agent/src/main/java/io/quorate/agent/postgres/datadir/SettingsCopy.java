@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.datadir;
 
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.os.SmallFiles;
+import io.quorate.common.FailureText;
 import io.quorate.common.HbaRuleTypes;
 import io.quorate.consensus.model.PermanentSlot;
 import io.quorate.consensus.model.PostgresSettings;
@@ -54,7 +55,7 @@ public final class SettingsCopy {
             return Optional.of(parse(SmallFiles.readString(file)));
         } catch (IllegalArgumentException | IOException e) {
             throw new IOException(
-                    "could not read the cluster-wide settings in " + file + ": " + e.getMessage()
+                    "could not read the cluster-wide settings in " + file + ": " + FailureText.of(e)
                             + "; correct the file, or remove it to start without these settings",
                     e);
         }

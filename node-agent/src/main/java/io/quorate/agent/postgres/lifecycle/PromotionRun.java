@@ -14,6 +14,7 @@ import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.slots.SlotTakeover;
 import io.quorate.agent.postgres.wal.PartialSegment;
 import io.quorate.agent.postgres.wal.TimelineHistory;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.SyncSet;
@@ -249,7 +250,7 @@ public final class PromotionRun {
         } catch (IOException | SQLException | OperationFailed e) {
             LOG.atInfo()
                     .addKeyValue("node", context.settings().node())
-                    .addKeyValue("reason", e.getMessage())
+                    .addKeyValue("reason", FailureText.of(e))
                     .log(
                             "could not run a checkpoint after the promotion; rewinds against this node wait for the next one");
         }

@@ -8,6 +8,7 @@ import io.quorate.agent.postgres.config.HbaValidation;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.common.FailureText;
 import io.quorate.common.ProblemCode;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -60,7 +61,7 @@ public final class ConfigFileCheck {
         } catch (IOException | OperationFailed e) {
             failures = List.of(
                     "could not update pg_hba.conf in the data directory, so backups and clones get outdated rules: "
-                            + e.getMessage());
+                            + FailureText.of(e));
         }
         context.problems().report("rules for copies", ProblemCode.CONFIGURATION_SUSPECT, failures);
     }

@@ -4,6 +4,7 @@ import io.quorate.agent.core.observation.HealthCondition;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;
+import io.quorate.common.FailureText;
 import io.quorate.common.ProblemCode;
 import java.io.IOException;
 import java.time.Duration;
@@ -28,7 +29,7 @@ public record ProgramCheck(ServerContext context) {
                     return run.isTimedOut() ? failure : report(failure);
                 }
             } catch (IOException e) {
-                return report(Optional.of(String.valueOf(e.getMessage())));
+                return report(Optional.of(FailureText.of(e)));
             }
         }
         return report(Optional.empty());

@@ -17,6 +17,7 @@ import io.quorate.agent.postgres.fitness.FitnessCheck;
 import io.quorate.agent.postgres.health.HealthProbe;
 import io.quorate.agent.postgres.health.KnownDamage;
 import io.quorate.agent.postgres.health.LoginCheck;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
@@ -95,7 +96,7 @@ public final class ServerHealth implements AutoCloseable {
             }
         } catch (IOException | SQLException | RuntimeException e) {
             LOG.atDebug().setCause(e).log("could not check the state of PostgreSQL");
-            latest = new Result(latest.report(), latest.at(), String.valueOf(e.getMessage()));
+            latest = new Result(latest.report(), latest.at(), FailureText.of(e));
         }
         if (serverRun.isPresent()) {
             logins.poll();
@@ -228,7 +229,8 @@ public final class ServerHealth implements AutoCloseable {
         try {
             lowSpace = HealthProbe.lowSpace(context);
         } catch (IOException | RuntimeException e) {
-            lowSpace = List.of(HealthCondition.CHECK_FAILED.issue("could not measure disk space: " + e.getMessage()));
+            lowSpace =
+                    List.of(HealthCondition.CHECK_FAILED.issue("could not measure disk space: " + FailureText.of(e)));
         }
     }
 

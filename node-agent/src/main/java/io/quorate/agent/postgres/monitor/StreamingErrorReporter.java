@@ -6,6 +6,7 @@ import io.quorate.agent.core.server.ServerError;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.Problems;
 import io.quorate.agent.postgres.datadir.ServerLog;
+import io.quorate.common.FailureText;
 import io.quorate.common.ProblemCode;
 import java.io.IOException;
 import java.time.Duration;
@@ -54,7 +55,7 @@ final class StreamingErrorReporter {
             read();
         } catch (IOException e) {
             problems.setServerError(Optional.of(ProblemCode.SERVER_LOG_UNREADABLE.remark(
-                    "the cause is unknown, because the server log could not be read: " + e.getMessage())));
+                    "the cause is unknown, because the server log could not be read: " + FailureText.of(e))));
         }
     }
 

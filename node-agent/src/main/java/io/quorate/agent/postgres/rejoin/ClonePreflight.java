@@ -13,6 +13,7 @@ import io.quorate.agent.postgres.datadir.PostgresPrograms;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.WalSegments;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -84,7 +85,7 @@ final class ClonePreflight {
         } catch (OperationNotStarted e) {
             throw e;
         } catch (OperationFailed | IOException e) {
-            throw new OperationNotStarted(String.valueOf(e.getMessage()));
+            throw new OperationNotStarted(FailureText.of(e));
         }
     }
 
@@ -128,7 +129,7 @@ final class ClonePreflight {
             LOG.atWarn()
                     .addKeyValue("node", context.settings().node())
                     .addKeyValue("upstream", measured.node())
-                    .log("could not determine how much disk space the clone needs: {}", e.getMessage());
+                    .log("could not determine how much disk space the clone needs: {}", FailureText.of(e));
             return;
         }
         addGrowth(space, target, sizes.getOrDefault(SourceSize.MAIN, 0L));

@@ -11,6 +11,7 @@ import io.quorate.agent.postgres.fetch.RestoreCommand;
 import io.quorate.agent.postgres.health.KnownDamage;
 import io.quorate.agent.postgres.rejoin.RebuildRecord.Kind;
 import io.quorate.common.CloneOptions;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.model.Layout;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;
@@ -100,7 +101,7 @@ final class RebuildRun {
                         .log(
                                 "could not clone from {}, trying the next source: {}",
                                 candidate.kind == Kind.BACKUP ? "a backup" : candidate.node,
-                                e.getMessage());
+                                FailureText.of(e));
             }
         }
         boolean unused = copy(new Candidate(Kind.PRIMARY, primary.node()), onStart, stallLimit);

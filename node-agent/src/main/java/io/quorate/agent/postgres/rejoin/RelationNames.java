@@ -4,6 +4,7 @@ import io.quorate.agent.core.observation.RelationPath;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.common.FailureText;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -81,7 +82,7 @@ record RelationNames(Map<RelationFile, String> names) {
         } catch (SQLException e) {
             LOG.atInfo()
                     .addKeyValue("node", context.settings().node())
-                    .log("could not query all table names: {}", e.getMessage());
+                    .log("could not query all table names: {}", FailureText.of(e));
         }
         return new RelationNames(names);
     }

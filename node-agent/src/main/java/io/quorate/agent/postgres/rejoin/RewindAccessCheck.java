@@ -10,6 +10,7 @@ import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.rewind.FileInaccessible;
 import io.quorate.agent.postgres.rewind.RewindState;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -101,7 +102,7 @@ final class RewindAccessCheck {
                 requireUnneeded(line.charAt(0), Path.of(line.substring(1)), session);
             }
         } catch (SQLException | ExecutionException e) {
-            LOG.atWarn().log("could not check whether pg_rewind can access all files: {}", e.getMessage());
+            LOG.atWarn().log("could not check whether pg_rewind can access all files: {}", FailureText.of(e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new OperationNotStarted("interrupted");
@@ -119,7 +120,7 @@ final class RewindAccessCheck {
         } catch (SQLException e) {
             if (UNREADABLE.contains(String.valueOf(e.getSQLState()))) {
                 throw new FileInaccessible("pg_rewind cannot read the data directory on " + upstream.node() + ": "
-                        + String.valueOf(e.getMessage()).replaceFirst("^\\S+: ", ""));
+                        + FailureText.of(e).replaceFirst("^\\S+: ", ""));
             }
             throw e;
         }

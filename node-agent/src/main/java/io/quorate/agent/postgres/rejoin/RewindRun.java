@@ -31,6 +31,7 @@ import io.quorate.agent.postgres.session.UpstreamRefusal;
 import io.quorate.agent.postgres.wal.Divergence;
 import io.quorate.agent.postgres.wal.LocalWal;
 import io.quorate.agent.postgres.wal.TimelineHistory;
+import io.quorate.common.FailureText;
 import io.quorate.common.LegacyText;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.WalPosition;
@@ -164,7 +165,7 @@ public final class RewindRun {
             if (sourceStart.isEmpty() || isSourceUpSince(sourceStart.get())) {
                 throw e;
             }
-            String reason = "the primary " + upstream.node() + " restarted or became unreachable: " + e.getMessage();
+            String reason = "the primary " + upstream.node() + " restarted or became unreachable: " + FailureText.of(e);
             throw context.rejoin().isUnderWay() ? new SourceLost(reason) : new OperationNotStarted(reason);
         } finally {
             // An attempt that has not passed the checks is repeated often, and has no steps to report.

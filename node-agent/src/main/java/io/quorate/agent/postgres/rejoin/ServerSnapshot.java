@@ -4,6 +4,7 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.StandbyPosition;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.model.WalPosition;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -32,7 +33,7 @@ record ServerSnapshot(RelationNames names, Optional<WalPosition> end) {
         } catch (SQLException e) {
             LOG.atInfo()
                     .addKeyValue("node", context.settings().node())
-                    .log("could not query the server before stopping it: {}", e.getMessage());
+                    .log("could not query the server before stopping it: {}", FailureText.of(e));
             return NOTHING;
         }
     }

@@ -2,6 +2,7 @@ package io.quorate.agent.postgres.rewind;
 
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.format.WalReader;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -42,7 +43,7 @@ public final class SourcePages implements WalReader.Pages<OperationFailed>, Auto
         try {
             chunk = source.chunk(name, start % source.segmentBytes()).orElseGet(() -> new byte[0]);
         } catch (SQLException e) {
-            throw new IOException("could not read WAL segment " + name + " on the primary: " + e.getMessage(), e);
+            throw new IOException("could not read WAL segment " + name + " on the primary: " + FailureText.of(e), e);
         }
         loaded = start;
         if (chunk.length < SourceWal.CHUNK_BYTES) {

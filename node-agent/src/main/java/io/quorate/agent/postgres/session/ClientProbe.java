@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.session;
 
 import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
@@ -39,7 +40,7 @@ final class ClientProbe {
         try {
             channel.write(request);
         } catch (IOException closed) {
-            LOG.atDebug().log("the postmaster has already closed the connection: {}", closed.getMessage());
+            LOG.atDebug().log("the postmaster has already closed the connection: {}", FailureText.of(closed));
         }
     }
 

@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.session;
 import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.pki.HttpsCertificate;
 import io.quorate.agent.pki.IdentityException;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.model.SourceLogin;
 import java.io.IOException;
 import java.net.Socket;
@@ -89,7 +90,7 @@ public final class SourceTls extends WrappedFactory {
             // The driver would only report that it cannot instantiate this class.
             SourceTls unused = new SourceTls(properties);
         } catch (IOException | GeneralSecurityException | IdentityException e) {
-            throw new SQLException("invalid certificate files for the source: " + e.getMessage(), INVALID_FILES, e);
+            throw new SQLException("invalid certificate files for the source: " + FailureText.of(e), INVALID_FILES, e);
         }
     }
 

@@ -63,13 +63,13 @@ class StopTimeMeasurementTest {
 
     @Test
     void reports_a_guard_that_does_not_start() throws IOException {
-        Path script = Files.writeString(directory.resolve("guard.sh"), "exit 1\n");
+        Path script = Files.writeString(directory.resolve("guard.sh"), "echo no such program >&2; exit 1\n");
         StopTimeMeasurement measurement =
                 new StopTimeMeasurement(new GuardProgram(script), directory.resolve("trial"), clock, BootId.read());
 
         assertThatThrownBy(measurement::run)
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("the guard was not ready");
+                .hasMessageContaining("the guard has exited: no such program");
         assertThat(directory.resolve("trial")).doesNotExist();
     }
 

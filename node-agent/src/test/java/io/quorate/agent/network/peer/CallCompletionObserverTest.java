@@ -20,6 +20,6 @@ class CallCompletionObserverTest {
         call.onError(
                 Status.UNAVAILABLE.withCause(new UnknownHostException("n2")).asRuntimeException());
 
-        assertThat(ends).containsExactly("OK", "DEADLINE_EXCEEDED", "UNAVAILABLE: could not resolve its host name");
+        assertThat(ends).containsExactly("OK", "DEADLINE_EXCEEDED", "UNAVAILABLE: could not resolve host name \"n2\"");
     }
 }

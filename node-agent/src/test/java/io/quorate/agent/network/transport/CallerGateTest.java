@@ -110,7 +110,7 @@ class CallerGateTest {
 
         assertThat(paused).containsExactly("alice");
         assertThatThrownBy(() -> probe(alice))
-                .hasMessage("PERMISSION_DENIED: alice is an operator: Probe requires the node role");
+                .hasMessage("PERMISSION_DENIED: alice is an operator: this request requires the node role");
     }
 
     @Test
@@ -133,7 +133,7 @@ class CallerGateTest {
 
         assertThat(status(grafana).getCluster()).isEqualTo(CLUSTER);
         assertThatThrownBy(() -> pause(grafana))
-                .hasMessage("PERMISSION_DENIED: grafana is a viewer: Pause requires the operator role");
+                .hasMessage("PERMISSION_DENIED: grafana is a viewer: this request requires the operator role");
         assertThat(paused).isEmpty();
     }
 
@@ -147,9 +147,8 @@ class CallerGateTest {
             String name = String.valueOf(method.getBareMethodName());
             if (!name.matches("(Get|Explain|Check).*")) {
                 changing.add(name);
-                String operation = name.equals("UpgradeServer") ? "a restore or a change of the major version" : name;
                 assertThatThrownBy(() -> call(grafana, method))
-                        .hasMessageStartingWith("PERMISSION_DENIED: grafana is a viewer: " + operation + " requires ");
+                        .hasMessageStartingWith("PERMISSION_DENIED: grafana is a viewer: this request requires the ");
             }
         }
         assertThat(changing).contains("Switchover", "Failover", "RemoveMember", "ChangeSettings", "Join");
@@ -329,7 +328,7 @@ class CallerGateTest {
 
         assertThat(probe(node).getNode()).isEqualTo("n1");
         assertThatThrownBy(() -> pause(node))
-                .hasMessage("PERMISSION_DENIED: n2 is a node: Pause requires the operator role");
+                .hasMessage("PERMISSION_DENIED: n2 is a node: this request requires the operator role");
 
         NodeIdentity foreign = node(newAuthority("others"), CLUSTER, "n3");
         ManagedChannel lost = open(AgentTransport.tls(foreign, "n3", true, () -> false)::dial);
@@ -366,7 +365,7 @@ class CallerGateTest {
         assertThat(join(invited)).isEqualTo("n4");
         assertThatThrownBy(() -> status(invited))
                 .hasMessage(
-                        "PERMISSION_DENIED: n4 has a join token and has not joined yet: GetStatus requires the operator role");
+                        "PERMISSION_DENIED: n4 has a join token and has not joined yet: this request requires the operator role");
         assertThatThrownBy(() -> probe(invited)).hasMessageStartingWith("PERMISSION_DENIED: n4 has a join token");
     }
 
