@@ -112,6 +112,25 @@ class StandbyClusterChecksIT {
         awaitTable("n2", "latest");
     }
 
+    @Test
+    void a_cluster_follows_a_source_without_the_role_postgres() {
+        run("n2", "pg_ctl stop");
+        sql("n1", "CREATE ROLE helper SUPERUSER LOGIN PASSWORD 'secret'");
+        run("n1", """
+                psql -U helper -d postgres -c "ALTER ROLE postgres RENAME TO dba" -c "ALTER ROLE dba PASSWORD 'secret'"
+                psql -U dba -d postgres -c "DROP ROLE helper"
+                quorate-agent adopt-check --source "host=$PGHOST user=dba" | grep 'postgres.superuser: dba'
+                """);
+        HostedCluster east = new HostedCluster(hosts, "east", List.of("n3"));
+
+        east.create("--source 'password=secret host=" + hosts.address("n1") + "'");
+
+        east.succeed(HEALTHY);
+        run("n1", "psql -U dba -d postgres -c 'CREATE TABLE copied ()'; pg_ctl stop");
+        east.succeed(PROMOTE + " --source-is-off");
+        run("n3", "psql -U dba -d postgres -c 'INSERT INTO copied DEFAULT VALUES'");
+    }
+
     private static String refusal(HostedCluster cluster, String options) {
         ProgramRun run = cluster.run(PROMOTE + options);
         System.out.println(PROMOTE + options + "\n" + run.output());

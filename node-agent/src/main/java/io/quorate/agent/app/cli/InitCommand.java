@@ -17,6 +17,7 @@ import io.quorate.agent.pki.CertificateAuthority;
 import io.quorate.agent.pki.IdentityException;
 import io.quorate.agent.pki.JoinToken;
 import io.quorate.agent.pki.MemberIncarnation;
+import io.quorate.common.FailureText;
 import io.quorate.common.ShellAddress;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
@@ -174,7 +175,7 @@ final class InitCommand implements Callable<Integer> {
             err.println("could not initialize the cluster: " + refusal.getMessage());
             return AgentExit.NOT_FOUNDED.code();
         } catch (NewSecrets.RefusedException | IdentityException | IOException e) {
-            err.println("could not initialize the cluster: " + e.getMessage());
+            err.println("could not initialize the cluster: " + FailureText.of(e));
             return AgentExit.PRECONDITION.code();
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
@@ -229,6 +230,8 @@ final class InitCommand implements Callable<Integer> {
                     + StandbyClusterOptions.settings(source.get()));
         }
         if (obstacles.isEmpty() && plan.config().source().isPresent()) {
+            own.putAll(superuserOfSource(plan));
+            plan = plan.isNew() ? NodeFilePlan.of(file, withSettings(wanted, own), context.environment()) : plan;
             obstacles = prepareSource(plan.config());
         }
         if (!obstacles.isEmpty()) {
@@ -245,11 +248,28 @@ final class InitCommand implements Callable<Integer> {
             own.putAll(tlsForSource(plan));
         }
         if (plan.isNew()) {
-            wanted = new NodeFile(cluster, wanted.node(), named, Map.of(), wanted.locations(), own);
-            plan = NodeFilePlan.of(file, wanted, context.environment());
+            plan = NodeFilePlan.of(file, withSettings(wanted, own), context.environment());
         }
         initialize(plan, members);
         return AgentExit.OK;
+    }
+
+    private NodeFile withSettings(NodeFile file, Map<String, String> settings) {
+        return new NodeFile(cluster, file.node(), file.members(), Map.of(), file.locations(), settings);
+    }
+
+    /** Returns the setting that a new node needs if the source was created with another superuser. */
+    private Map<String, String> superuserOfSource(NodeFilePlan plan) throws NewSecrets.RefusedException {
+        AgentConfig node = plan.config();
+        String password =
+                standby.password(context.environment(), node.directories().secrets());
+        Optional<String> other = node.postgres()
+                .filter(postgres -> plan.isNew())
+                .flatMap(postgres -> SourcePreflight.otherSuperuser(
+                        postgres.superuser(), node.source().orElseThrow(), password));
+        other.ifPresent(name -> script.messages()
+                .println("set postgres.superuser to " + name + ", which is a superuser of the source"));
+        return other.map(name -> Map.of("postgres.superuser", name)).orElse(Map.of());
     }
 
     /** Returns the reasons why the source cannot be followed. If there are none, stores its password. */
@@ -300,8 +320,8 @@ final class InitCommand implements Callable<Integer> {
         } catch (IOException e) {
             spec.commandLine()
                     .getErr()
-                    .println("warning: could not determine which clients use the replication slots (" + e.getMessage()
-                            + "); 'quorate-agent adopt-check' shows which slots are kept");
+                    .println("warning: could not determine which clients use the replication slots ("
+                            + FailureText.of(e) + "); 'quorate-agent adopt-check' shows which slots are kept");
             return Map.of();
         }
     }

@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.session.ClearTextRefusal;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.ServerSessions;
 import io.quorate.agent.postgres.session.UpstreamConfig;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Source;
 import io.quorate.consensus.model.SourceLogin;
@@ -75,7 +76,7 @@ public final class SourceCheck {
             try (ServerSession session = open(host, UpstreamConfig.DATABASE)) {
                 check(host, session);
             } catch (SQLException e) {
-                refusals.add("could not check " + host + ": " + e.getMessage()
+                refusals.add("could not check " + host + ": " + FailureText.of(e)
                         + (!(e instanceof ClearTextRefusal.PasswordWithheld)
                                         && String.valueOf(e.getSQLState()).matches("28...|42501|08004")
                                 ? " (name a superuser with user=, and set PGPASSWORD)"
@@ -150,13 +151,14 @@ public final class SourceCheck {
             warnings.add(SourceContents.UNSEEN_SLOTS);
             checkContents(host, session);
         } catch (SQLException e) {
-            refusals.add("could not check " + host + ": " + e.getMessage());
+            refusals.add("could not check " + host + ": " + FailureText.of(e));
         }
     }
 
     private void checkContents(String host, ServerSession session)
             throws SQLException, IOException, InterruptedException {
         checkWal(session);
+        checkSuperuser(session);
         SourceContents contents = new SourceContents(programs.orElseThrow(), refusals::add, warnings::add);
         contents.checkServer(session);
         for (String database : column(session, "SELECT datname FROM pg_database WHERE datallowconn ORDER BY 1")) {
@@ -164,7 +166,7 @@ public final class SourceCheck {
                 contents.checkDatabase(inside, database);
             } catch (SQLException e) {
                 warnings.add("could not check the unlogged tables and collations of database " + database + ": "
-                        + e.getMessage());
+                        + FailureText.of(e));
             }
         }
         commands.addAll(new SourceSettings(session, warnings::add).commands());
@@ -239,6 +241,17 @@ public final class SourceCheck {
             }
         }
         return true;
+    }
+
+    private void checkSuperuser(ServerSession session) throws SQLException {
+        SourceSuperusers superusers = SourceSuperusers.of(session);
+        superusers
+                .replacementFor(SourceSuperusers.DEFAULT)
+                .ifPresentOrElse(
+                        other -> warnings.add("the source has no superuser " + SourceSuperusers.DEFAULT
+                                + " that may log in, so the nodes need postgres.superuser: " + other
+                                + ". 'init' writes that setting into a new agent configuration file"),
+                        () -> superusers.refusal(SourceSuperusers.DEFAULT).ifPresent(refusals::add));
     }
 
     private void checkWal(ServerSession primary) throws SQLException {

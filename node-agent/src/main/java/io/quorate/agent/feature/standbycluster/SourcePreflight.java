@@ -8,10 +8,12 @@ import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.agent.postgres.session.UpstreamConfig;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.model.Source;
 import io.quorate.consensus.model.SourceLogin.ClearText;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,10 +28,16 @@ public final class SourcePreflight {
     /** Returns the reasons why this node could not follow the source. */
     public static List<String> refusals(AgentConfig node, Source source, String password)
             throws IOException, InterruptedException {
-        List<SourceHost> hosts;
         try (SourceProbe probe = new SourceProbe(source, password, SourceCheck.TIMEOUT)) {
-            hosts = probe.ask(List.of(), true);
+            return refusals(node, probe);
+        } catch (SQLException e) {
+            return List.of("could not read the roles of the source: " + FailureText.of(e));
         }
+    }
+
+    private static List<String> refusals(AgentConfig node, SourceProbe probe)
+            throws IOException, SQLException, InterruptedException {
+        List<SourceHost> hosts = probe.ask(List.of(), true);
         List<Known> known = hosts.stream()
                 .filter(Known.class::isInstance)
                 .map(Known.class::cast)
@@ -54,7 +62,27 @@ public final class SourcePreflight {
                 + Long.toUnsignedString(live.get().systemIdentifier())));
         refusals.addAll(versionRefusals(
                 live.get().majorVersion(), node.postgres().flatMap(AgentConfig.PostgresConfig::binaries)));
+        SourceSuperusers.of(probe.session(live.get().server().address()))
+                .refusal(node.postgres()
+                        .map(AgentConfig.PostgresConfig::superuser)
+                        .orElse(SourceSuperusers.DEFAULT))
+                .map(refusal -> refusal + (node.postgres().isEmpty() ? "; run 'init' on a data node" : ""))
+                .ifPresent(refusals::add);
         return refusals;
+    }
+
+    /** Returns the source's superuser if it has none of the configured name. {@link #refusals} reports a source that does not answer. */
+    public static Optional<String> otherSuperuser(String configured, Source source, String password) {
+        try (SourceProbe probe = new SourceProbe(source, password, SourceCheck.TIMEOUT)) {
+            for (String host : source.hosts()) {
+                try {
+                    return SourceSuperusers.of(probe.session(host)).replacementFor(configured);
+                } catch (SQLException unavailable) {
+                    // All hosts have the same roles, so the next one is asked.
+                }
+            }
+        }
+        return Optional.empty();
     }
 
     /** Returns true if the hosts that accept a login also do so with TLS and channel binding. */

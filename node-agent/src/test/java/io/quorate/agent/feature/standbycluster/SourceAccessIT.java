@@ -232,6 +232,24 @@ class SourceAccessIT {
     }
 
     @Test
+    void the_check_names_the_superuser_of_a_source_without_the_usual_one() throws Exception {
+        rules(NODES + "md5\nhostssl all all 127.0.0.1/32 scram-sha-256");
+        shell("psql -c \"CREATE ROLE \\\"The DBA\\\" SUPERUSER LOGIN PASSWORD 'admin'; ALTER ROLE postgres NOLOGIN\"");
+        SourceCheck.Report refused = check("", "The DBA");
+        assertThat(refused.isReady()).isFalse();
+        assertThat(refused.lines().toString()).contains("CREATE ROLE postgres SUPERUSER LOGIN");
+
+        try (ServerSession admin = ServerSessions.openSource(
+                Upstream.ofSource(source(""), address, Epoch.NONE), "The DBA", "admin", false, Deadline.in(LIMIT))) {
+            admin.execute("CREATE ROLE dba SUPERUSER LOGIN");
+        }
+        assertThat(check("", "The DBA").lines().toString()).contains("is ready", "postgres.superuser: dba");
+        assertThat(SourcePreflight.otherSuperuser("postgres", source(""), PASSWORD))
+                .contains("dba");
+        assertThat(SourcePreflight.otherSuperuser("dba", source(""), PASSWORD)).isEmpty();
+    }
+
+    @Test
     void the_check_names_subscriptions_and_what_would_break_a_clone() throws Exception {
         rules(NODES + "md5");
         shell("""
@@ -388,14 +406,16 @@ class SourceAccessIT {
     }
 
     private String check(String options) throws IOException, InterruptedException {
+        return check(options, "postgres").lines().toString();
+    }
+
+    private SourceCheck.Report check(String options, String user) throws IOException, InterruptedException {
         return new SourceCheck(
                         source(options),
-                        "postgres",
+                        user,
                         "admin",
                         Optional.of(plain.settings().binaries()))
-                .run()
-                .lines()
-                .toString();
+                .run();
     }
 
     private ServerSession admin() throws SQLException {
