@@ -187,7 +187,7 @@ class MissingVolumeIT {
         cluster.awaitHealthy(TIMEOUT);
         for (String node : cluster.names()) {
             assertThat(Files.readString(cluster.node(node).resolve("state/postgres/volumes")))
-                    .contains(mountPoint(node, WAL).toString());
+                    .contains(mountPoint(node, WAL).toString().replace(" ", "+"));
         }
     }
 
