@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.agent.core.observation.HealthCondition;
 import io.quorate.consensus.command.ClusterCommand.PauseCluster;
 import io.quorate.consensus.model.Epoch;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
@@ -38,10 +39,7 @@ class FailingLoginsTest {
     @Test
     void a_standby_is_restarted_at_most_once_in_ten_minutes() {
         Host primary = start(3, 0);
-        Host standby = world.hosts().stream()
-                .filter(host -> host != primary)
-                .findFirst()
-                .orElseThrow();
+        Host standby = standbysOf(primary).get(0);
         assertIsRepaired(standby, HealthCondition.SHARED_MEMORY_LOST);
 
         assertIsLeftAlone(standby, HealthCondition.SHARED_MEMORY_LOST, 540);
@@ -67,14 +65,19 @@ class FailingLoginsTest {
     }
 
     @Test
-    void an_unreadable_catalog_stops_only_a_server_that_the_cluster_can_do_without() {
+    void an_unreadable_catalog_stops_a_server_that_the_cluster_can_do_without() {
         Host primary = start(3, 0);
-        world.hosts().stream()
-                .filter(host -> host != primary)
-                .limit(1)
-                .forEach(synchronous -> assertIsLeftAlone(synchronous, HealthCondition.CATALOG_UNREADABLE, 15));
 
+        assertIsRepaired(standbysOf(primary).get(0), HealthCondition.CATALOG_UNREADABLE);
         assertIsRepaired(primary, HealthCondition.CATALOG_UNREADABLE);
+    }
+
+    @Test
+    void an_unreadable_catalog_stops_neither_the_only_standby_nor_a_primary_that_shares_it() {
+        Host primary = start(2, 0);
+
+        assertIsLeftAlone(standbysOf(primary).get(0), HealthCondition.CATALOG_UNREADABLE, 15);
+        assertIsLeftAlone(primary, HealthCondition.CATALOG_UNREADABLE, 30);
     }
 
     @Test
@@ -107,6 +110,10 @@ class FailingLoginsTest {
         host.failLogins(cause);
         run(seconds);
         assertThat(host.postgres().postmaster()).isEqualTo(postmaster);
+    }
+
+    private List<Host> standbysOf(Host primary) {
+        return world.hosts().stream().filter(host -> host != primary).toList();
     }
 
     private Host holder() {

@@ -10,6 +10,8 @@ import io.quorate.agent.core.loop.StatusSink;
 import io.quorate.agent.core.loop.SteppedLoop;
 import io.quorate.agent.core.observation.ClusterView;
 import io.quorate.agent.core.observation.CrashPolicy;
+import io.quorate.agent.core.observation.Defect;
+import io.quorate.agent.core.observation.Fitness;
 import io.quorate.agent.core.observation.FlushedWal;
 import io.quorate.agent.core.observation.HealthReport;
 import io.quorate.agent.core.observation.NodeStatus;
@@ -34,6 +36,9 @@ import java.util.concurrent.Future;
  * components of its host.
  */
 public final class SimAgent {
+    private static final Fitness WITHOUT_SESSIONS = Fitness.UNKNOWN.and(
+            List.of(new Defect(Defect.Kind.SESSIONS, "new sessions", "", "every login fails", "repair it")));
+
     private static final long TICK = 100 * Dice.MS;
     private static final long REPORT = 500 * Dice.MS;
     private static final long LAST_RENEWAL = 1000 * Dice.MS;
@@ -224,7 +229,9 @@ public final class SimAgent {
             return;
         }
         health = host.loginFailure()
-                .map(cause -> HealthReport.UNCHECKED.and(List.of(cause.issue("simulated"))))
+                .map(cause -> HealthReport.UNCHECKED
+                        .and(List.of(cause.issue("simulated")))
+                        .withFitness(WITHOUT_SESSIONS))
                 .or(latencies::measure);
         status.ifPresent(own -> pace.sent(withHealth(own), host.clock().nanoTime()));
         status.map(own -> withHealth(own).withSequence(++sequence))

@@ -2,6 +2,7 @@ package io.quorate.agent.core.decision;
 
 import io.quorate.agent.core.decision.NodeFacts.Server;
 import io.quorate.agent.core.decision.NodeFacts.Standing;
+import io.quorate.agent.core.observation.Defect;
 import io.quorate.agent.core.observation.NodeView;
 import io.quorate.agent.core.observation.ServerRequest;
 
@@ -50,8 +51,15 @@ public final class LoginRules {
             case NONE, STOPPED -> false;
             case DUE_FOR_SHARED_MEMORY -> true;
             case DUE_FOR_CATALOG ->
-                hasSuccessor(view) || (FactEvaluation.isPrimaryUp(view) && !FactEvaluation.isCounted(view));
+                hasSuccessorWithSessions(view) || (FactEvaluation.isPrimaryUp(view) && !FactEvaluation.isCounted(view));
         };
+    }
+
+    private static boolean hasSuccessorWithSessions(NodeView view) {
+        Unfitness unfitness = Unfitness.in(view.state(), view.others());
+        return FactEvaluation.successor(view)
+                .filter(next -> !unfitness.of(next).has(Defect.Kind.SESSIONS))
+                .isPresent();
     }
 
     /** Returns true if this node is the primary, and a standby could take over. */

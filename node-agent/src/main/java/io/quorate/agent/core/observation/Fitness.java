@@ -51,6 +51,10 @@ public record Fitness(
         return defects.stream().anyMatch(defect -> defect.key().equals(key));
     }
 
+    public boolean has(Defect.Kind kind) {
+        return defects.stream().anyMatch(defect -> defect.kind() == kind);
+    }
+
     public Fitness and(List<Defect> more) {
         return new Fitness(
                 isChecked, Stream.concat(defects.stream(), more.stream()).toList(), refuted, platform);
