@@ -144,8 +144,7 @@ public record Candidacy(
         Comparator<Promise> byPriority = Comparator.comparingInt(candidate -> priority(state, candidate.node()));
         return Comparator.comparing((Promise candidate) -> priority(state, candidate.node()) == 0)
                 .thenComparing(candidate -> isBlockedAndNotNeeded(vacant, candidate.node()))
-                .thenComparing(
-                        candidate -> unfitness.isLessFit(candidate.node()) && isNotNeeded(state, candidate.node()))
+                .thenComparing(candidate -> isUnfitAndNotNeeded(state, unfitness, candidate.node()))
                 .thenComparing(byPosition)
                 .thenComparing(candidate -> !stopped.equals(Optional.of(candidate.node())))
                 .thenComparing(candidate -> PortEvidence.seemsBlocked(vacant, candidate.node()))
@@ -163,11 +162,20 @@ public record Candidacy(
         return isBlocked && isNotNeeded(vacant.state(), node);
     }
 
+    /** The last primary is never less fit than itself, but it may have booted with an empty disk. {@link LossLimit} still applies. */
+    private static boolean isUnfitAndNotNeeded(ClusterState state, Unfitness unfitness, NodeId node) {
+        return (unfitness.isLessFit(node) && isNotNeeded(state, node))
+                || (unfitness.isOnlyPrimaryWithoutVolume(node) && doStandbysHaveEveryWrite(state));
+    }
+
     /** Returns true if the other synchronous standbys have every acknowledged write, so that an election can pass the node over. */
     public static boolean isNotNeeded(ClusterState state, NodeId node) {
-        boolean standbysHaveEveryWrite = !state.activeSettings().isAsync()
+        return doStandbysHaveEveryWrite(state) && !state.isReliedOn(node);
+    }
+
+    private static boolean doStandbysHaveEveryWrite(ClusterState state) {
+        return !state.activeSettings().isAsync()
                 && state.sync().filter(record -> !record.isAlone()).isPresent();
-        return standbysHaveEveryWrite && !state.isReliedOn(node);
     }
 
     /** Returns 0 for a node in the preferred site, 1 for a node in the site of the last primary, and 2 otherwise. */

@@ -53,6 +53,14 @@ public record Unfitness(Optional<NodeId> primary, Map<NodeId, Fitness> reports) 
         return !beyondPrimary(node).isEmpty();
     }
 
+    /** Returns true if the node is the primary, and lacks a volume although no other node does. */
+    boolean isOnlyPrimaryWithoutVolume(NodeId node) {
+        List<NodeId> lacking = reports.keySet().stream()
+                .filter(each -> of(each).has(Defect.Kind.VOLUME))
+                .toList();
+        return primary.equals(Optional.of(node)) && lacking.equals(List.of(node));
+    }
+
     /** Returns the defects by which the node is less fit than the primary, worst first. */
     public List<Defect> beyondPrimary(NodeId node) {
         return defects(node, defect -> isAvoidable(defect) && !isShared(defect));

@@ -33,6 +33,8 @@ final class UnfitNodeTest {
     private static final Fitness FIT = new Fitness(true, List.of(), Set.of(), Map.of());
     private static final Fitness LACKS = FIT.and(List.of(LIBRARY));
     private static final Fitness REFUTES = new Fitness(true, List.of(), Set.of(LIBRARY.key()), Map.of());
+    private static final Fitness NO_VOLUME =
+            FIT.and(List.of(new Defect(Defect.Kind.VOLUME, "/mnt/ts", "", "/mnt/ts is empty", "mount /mnt/ts")));
 
     @Test
     void an_unfit_standby_is_reported_with_the_cause_and_the_repair() {
@@ -134,6 +136,15 @@ final class UnfitNodeTest {
     }
 
     @Test
+    void a_former_primary_that_alone_lacks_a_volume_is_elected_only_if_it_is_needed() {
+        assertThat(elected(afterOutage(FIT))).contains(B);
+
+        assertThat(elected(afterOutage(NO_VOLUME))).contains(A);
+        assertThat(elected(afterOutage(FIT).async())).contains(A);
+        assertThat(elected(afterOutage(FIT).neverReported(C))).contains(A);
+    }
+
+    @Test
     void the_prediction_of_a_loss_does_not_count_on_an_unfit_standby() {
         TestCluster cluster = cluster(REFUTES, LACKS, REFUTES);
         assertThat(loss(cluster, A).outcome()).isEqualTo(Loss.Outcome.UNCERTAIN);
@@ -188,6 +199,15 @@ final class UnfitNodeTest {
                 .silent(A)
                 .reports(promised("node-b", lsnOfB).health(LACKS))
                 .reports(promised("node-c", lsnOfC).health(FIT));
+    }
+
+    /** All nodes have restarted, and the former primary has the most WAL but an empty disk. */
+    private static TestCluster afterOutage(Fitness ofStandbys) {
+        return cluster(FIT, FIT, FIT)
+                .withoutHolder(false)
+                .reports(promised("node-a", 12_000).health(NO_VOLUME))
+                .reports(promised("node-b", 11_000).health(ofStandbys))
+                .reports(promised("node-c", 11_000).health(ofStandbys));
     }
 
     private static StatusBuilder promised(String node, long lsn) {
