@@ -32,11 +32,11 @@ public record NeededDirectory(String purpose, Path path) {
      * What a directory contains at one moment.
      *
      * @param realPath the path without symbolic links, as far as it exists
-     * @param inode the inode of the directory that PostgreSQL has created; empty if there is none
+     * @param identity identifies the directory that PostgreSQL has created; empty if there is none
      * @param isEmpty whether that directory has no entries, as in an unused tablespace
      * @param isUnreadable whether the directory could not be read, as on a failed disk or below a mount point that only root may enter
      */
-    record Contents(String realPath, Optional<Long> inode, boolean isEmpty, boolean isUnreadable) {}
+    record Contents(String realPath, Optional<Long> identity, boolean isEmpty, boolean isUnreadable) {}
 
     static NeededDirectory ofData(Path data) {
         return new NeededDirectory(DATA, data);
@@ -112,9 +112,20 @@ public record NeededDirectory(String purpose, Path path) {
         }
         return new Contents(
                 realPath(path),
-                own.isPresent() ? Optional.of((Long) Files.getAttribute(own.get(), "unix:ino")) : Optional.empty(),
+                own.isPresent() ? Optional.of(identityOf(own.get())) : Optional.empty(),
                 isEmpty,
                 false);
+    }
+
+    /**
+     * Returns a value that a move or a new mount keeps. A directory that replay has created in place of a lost tablespace can have the same
+     * inode number, but has a later modification time.
+     */
+    private long identityOf(Path directory) throws IOException {
+        long modified = tablespaceOid().isPresent()
+                ? Files.getLastModifiedTime(directory).toMillis()
+                : 0;
+        return modified * 31 + (Long) Files.getAttribute(directory, "unix:ino");
     }
 
     static String realPath(Path path) throws IOException {

@@ -14,10 +14,10 @@ import java.util.Optional;
  * What the agent remembers about the volume of one directory. This class has no side effects.
  *
  * @param mountPoint the mount point on which the directory was last seen
- * @param inode see {@link Contents#inode}; {@link #NO_INODE} if no directory can be recognized as the original
+ * @param identity see {@link Contents#identity}; {@link #NO_IDENTITY} if no directory can be recognized as the original
  */
-record VolumeRecord(NeededDirectory directory, String mountPoint, State state, long inode) {
-    private static final long NO_INODE = 0;
+record VolumeRecord(NeededDirectory directory, String mountPoint, State state, long identity) {
+    private static final long NO_IDENTITY = 0;
 
     /** What the directory contained when it was last seen on its volume. */
     enum State {
@@ -42,15 +42,15 @@ record VolumeRecord(NeededDirectory directory, String mountPoint, State state, l
      */
     static VolumeRecord first(NeededDirectory directory, Contents found, MountTable mounts, List<String> configured) {
         String current = mounts.pointOf(found.realPath());
-        if (found.inode().isPresent()) {
+        if (found.identity().isPresent()) {
             return new VolumeRecord(
                     directory,
                     current,
                     found.isEmpty() ? State.EMPTY : State.DATA,
-                    found.inode().get());
+                    found.identity().get());
         }
         String expected = unmountedAbove(found.realPath(), mounts, configured).orElse(current);
-        return new VolumeRecord(directory, expected, State.NEVER_SEEN, NO_INODE);
+        return new VolumeRecord(directory, expected, State.NEVER_SEEN, NO_IDENTITY);
     }
 
     /** Returns the first of the mount points that belongs to the path and is not mounted. A volume below it replaces it. */
@@ -72,26 +72,24 @@ record VolumeRecord(NeededDirectory directory, String mountPoint, State state, l
         if (state == State.PARTIAL || found.isUnreadable()) {
             return this;
         }
-        if (found.inode().isEmpty()) {
-            // Another disk can reuse the inode number. It is trusted only if the directory disappeared from a running
-            // server.
+        if (found.identity().isEmpty()) {
             return isMounted && state != State.NEVER_SEEN
-                    ? new VolumeRecord(directory, mountPoint, State.MISSING, hasRun ? inode : NO_INODE)
+                    ? new VolumeRecord(directory, mountPoint, State.MISSING, identity)
                     : this;
         }
         boolean wasMissingHere = (state == State.MISSING || state == State.NEVER_SEEN)
                 && mounts.pointOf(found.realPath()).equals(mountPoint);
         boolean isNewTablespace =
-                directory.tablespaceOid().isPresent() && found.inode().get() != inode;
+                directory.tablespaceOid().isPresent() && found.identity().get() != identity;
         if (hasRun && isNewTablespace && (wasMissingHere || !isMounted)) {
-            return new VolumeRecord(directory, mountPoint, State.PARTIAL, NO_INODE);
+            return new VolumeRecord(directory, mountPoint, State.PARTIAL, NO_IDENTITY);
         }
         return isAbsent(found, isMounted) ? this : first(directory, found, mounts, List.of());
     }
 
     private boolean isAbsent(Contents found, boolean isMounted) {
         boolean isLeftBelowMountPoint = !isMounted && found.isEmpty() && state != State.EMPTY;
-        return found.inode().isEmpty() || isLeftBelowMountPoint || state == State.PARTIAL;
+        return found.identity().isEmpty() || isLeftBelowMountPoint || state == State.PARTIAL;
     }
 
     /**
@@ -133,7 +131,7 @@ record VolumeRecord(NeededDirectory directory, String mountPoint, State state, l
                         encode(directory.path().toString()),
                         encode(mountPoint),
                         state.name(),
-                        Long.toString(inode))
+                        Long.toString(identity))
                 + "\n";
     }
 

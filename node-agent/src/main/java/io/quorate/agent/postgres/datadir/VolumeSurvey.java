@@ -56,7 +56,7 @@ record VolumeSurvey(
             directories.put(directory, directory.read(version));
         }
         boolean isAnyMissing =
-                directories.values().stream().anyMatch(found -> found.inode().isEmpty());
+                directories.values().stream().anyMatch(found -> found.identity().isEmpty());
         return new VolumeSurvey(
                 isComplete, directories, MountTable.read(), isAnyMissing ? MountTable.readConfigured() : List.of());
     }

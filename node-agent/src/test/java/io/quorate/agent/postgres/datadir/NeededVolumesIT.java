@@ -10,6 +10,7 @@ import io.quorate.consensus.needs.Requires;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -63,6 +64,38 @@ class NeededVolumesIT {
         run("umount", point.toString());
         Files.delete(files.volumes());
         assertThat(boot().missing()).extracting(MissingVolume::cause).containsExactly(MissingVolume.Cause.UNKNOWN);
+    }
+
+    @Test
+    void a_tablespace_may_be_put_back_while_the_server_runs_but_not_be_created_by_replay() throws IOException {
+        create(home.resolve("data"));
+        Path original = home.resolve("ts/PG_15_1");
+        touch(original.resolve("5/16385"));
+        Files.setLastModifiedTime(original, FileTime.fromMillis(0));
+        Files.createSymbolicLink(files.data().resolve("pg_tblspc/16384"), home.resolve("ts"));
+        assertThat(boot().missing()).isEmpty();
+
+        Path away = Files.move(original, home.resolve("away"));
+        NeededVolumes volumes = boot();
+        assertThat(whileRunning(volumes)).hasSize(1);
+        Files.move(away, original);
+        assertThat(whileRunning(volumes)).isEmpty();
+
+        // The directory keeps its inode, as on a file system that reuses the number of a deleted one.
+        Files.move(original.resolve("5"), home.resolve("deleted"));
+        Files.move(original, away);
+        assertThat(whileRunning(volumes)).hasSize(1);
+        Files.move(away, original);
+        touch(original.resolve("5/16385"));
+        assertThat(whileRunning(volumes)).hasSize(1);
+    }
+
+    private static List<MissingVolume> whileRunning(NeededVolumes volumes) {
+        for (int i = 0; i < 2; i++) {
+            volumes.noteRunning();
+            volumes.check();
+        }
+        return volumes.missing();
     }
 
     @Test

@@ -63,9 +63,9 @@ class VolumeRecordTest {
     }
 
     @Test
-    void an_empty_disk_stays_replaced_although_replay_reuses_the_inode() {
+    void an_empty_disk_stays_replaced_although_replay_creates_the_directory() {
         assertThat(stopped(NOTHING, MOUNTED)).contains(Cause.REPLACED);
-        assertThat(running(ORIGINAL, MOUNTED)).contains(Cause.REPLACED);
+        assertThat(running(OTHER, MOUNTED)).contains(Cause.REPLACED);
     }
 
     @Test
