@@ -67,6 +67,7 @@ public final class FitnessCheck {
     private boolean isListed;
 
     private volatile Fitness latest = Fitness.UNKNOWN;
+    private volatile boolean areAllDatabasesInaccessible;
 
     /** Creates the check, which reports the outcome of each of its logins to the given {@link LoginCheck}. */
     public FitnessCheck(ServerContext context, LongSupplier nanoTime, LoginCheck logins) {
@@ -83,6 +84,11 @@ public final class FitnessCheck {
         Set<Defect.Key> refuted = new HashSet<>(found.refuted());
         refuted.retainAll(reported.stream().map(Defect::key).toList());
         return new Fitness(found.isChecked(), found.defects(), refuted, found.platform());
+    }
+
+    /** Returns true if every database has a defect that makes its logins fail. */
+    public boolean areAllDatabasesInaccessible() {
+        return areAllDatabasesInaccessible;
     }
 
     /**
@@ -305,6 +311,12 @@ public final class FitnessCheck {
         boolean isChecked =
                 isListed && states.values().stream().allMatch(state -> state.isConcludedSince(firstPassOfServer));
         latest = findings.toFitness(isChecked, refuted, installation.flatMap(Installation::architecture));
+        areAllDatabasesInaccessible = localeOfUsualLogin.isPresent()
+                || (!states.isEmpty() && states.values().stream().allMatch(this::rejectsLogins));
+    }
+
+    private boolean rejectsLogins(DatabaseState state) {
+        return state.fault().isPresent() || state.database().locales().stream().anyMatch(locales::isMissing);
     }
 
     /** Returns true if this host has the library, which only the other node's own configuration may need. */

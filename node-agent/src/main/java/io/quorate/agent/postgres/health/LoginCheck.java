@@ -39,7 +39,7 @@ public final class LoginCheck {
     /** How long a shortage is no defect after it has been one, so that storms do not keep changing the synchronous standbys. */
     private static final Duration BETWEEN_SHORTAGE_DEFECTS = Duration.ofMinutes(10);
 
-    private static final String SUBJECT = "new sessions";
+    public static final String SUBJECT = "new sessions";
 
     private final List<String> databases;
     private final Login login;

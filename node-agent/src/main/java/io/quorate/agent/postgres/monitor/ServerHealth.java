@@ -240,10 +240,11 @@ public final class ServerHealth implements AutoCloseable {
      */
     public HealthReport report() {
         Result result = latest;
-        HealthReport report = result.report()
-                .withFitness(
-                        fitness.latest(reportedDefects).and(logins.defects()).and(volumes.defects()))
-                .and(logins.issues())
+        HealthReport report = withInaccessibleDatabases(result.report()
+                        .withFitness(fitness.latest(reportedDefects)
+                                .and(logins.defects())
+                                .and(volumes.defects()))
+                        .and(logins.issues()))
                 .and(lowSpace)
                 .and(damaged)
                 .withMissingData(Stream.concat(context.problems().missingData().stream(), damage.examples().stream())
@@ -259,6 +260,20 @@ public final class ServerHealth implements AutoCloseable {
                 ? report
                 : report.and(List.of(HealthCondition.CHECK_FAILED.issue(
                         "no check has succeeded for " + STALE.toSeconds() + " s: " + result.failure())));
+    }
+
+    /** Reports a server on which every database rejects logins for a defect of its own, which the open sessions do not show. */
+    private HealthReport withInaccessibleDatabases(HealthReport report) {
+        if (!fitness.areAllDatabasesInaccessible() || serverRun.isEmpty() || !logins.isIdle()) {
+            return report;
+        }
+        String cause = "no database accepts a new session";
+        HealthReport unfit = report.withFitness(report.fitness()
+                .and(List.of(new Defect(
+                        Defect.Kind.SESSIONS, LoginCheck.SUBJECT, "", cause, "repair the node's other defects"))));
+        return report.has(HealthCondition.CONNECTIONS_REFUSED)
+                ? unfit
+                : unfit.and(List.of(HealthCondition.CONNECTIONS_REFUSED.issue(cause)));
     }
 
     /** Closes the probe's session. Must be called by the polling thread. */

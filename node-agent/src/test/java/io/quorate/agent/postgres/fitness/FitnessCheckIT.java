@@ -5,12 +5,14 @@ import static io.quorate.agent.core.observation.Defect.Kind.COLLATION;
 import static io.quorate.agent.core.observation.Defect.Kind.DATABASE;
 import static io.quorate.agent.core.observation.Defect.Kind.LIBRARY;
 import static io.quorate.agent.core.observation.Defect.Kind.LOCALE;
+import static io.quorate.agent.core.observation.Defect.Kind.SESSIONS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.core.observation.Defect;
 import io.quorate.agent.core.observation.Defect.Key;
 import io.quorate.agent.core.observation.Fitness;
 import io.quorate.agent.core.observation.Fitness.Verdict;
+import io.quorate.agent.core.observation.HealthCondition;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.local.TakenConnections;
 import io.quorate.agent.postgres.local.TestServer;
@@ -254,12 +256,26 @@ class FitnessCheckIT {
     }
 
     @Test
+    void a_server_accepts_no_session_while_all_its_databases_lack_their_locale() throws SQLException {
+        try (ServerSession session = a.openSession()) {
+            session.execute("CREATE TEMP TABLE saved AS SELECT oid, datcollate FROM pg_database;"
+                    + " UPDATE pg_database SET datcollate = 'xx_XX.UTF-8'");
+            assertThat(after(15).defects()).extracting(Defect::kind).containsExactly(SESSIONS, LOCALE);
+            assertThat(health.report().has(HealthCondition.CONNECTIONS_REFUSED)).isTrue();
+
+            session.execute("UPDATE pg_database d SET datcollate = s.datcollate FROM saved s WHERE s.oid = d.oid");
+        }
+        assertFitAfter(11);
+        assertThat(health.report().has(HealthCondition.CONNECTIONS_REFUSED)).isFalse();
+    }
+
+    @Test
     void a_missing_locale_is_named_although_no_database_accepts_a_session() {
         a.execute("UPDATE pg_database SET datcollate = 'xx_XX.UTF-8'");
         health.close();
         health = new ServerHealth(a.restartAgent().context(), clock::get);
 
-        onlyDefectAfter(5, LOCALE, "xx_XX.utf8");
+        assertThat(after(5).defects()).extracting(Defect::subject).containsExactly("new sessions", "xx_XX.utf8");
     }
 
     @Test
