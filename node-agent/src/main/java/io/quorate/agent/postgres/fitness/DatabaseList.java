@@ -40,12 +40,15 @@ record DatabaseList(List<Database> databases, Set<String> busy, String configura
                     + " WHERE locktype = 'object' AND classid = 'pg_database'::regclass AND mode IN ('ShareLock', 'AccessExclusiveLock')"
                     + " OR locktype = 'relation' AND relation < 16384::oid AND mode = 'AccessExclusiveLock'";
 
+    /** Tests whether a transaction that may still run has changed the row. */
+    static final String IS_CHANGING = "age(xmax) <= (SELECT age(pg_snapshot_xmin(pg_current_snapshot())::xid))";
+
     /**
-     * Tests whether a transaction that may still run has changed the row, or whether the database is near its connection limit. A
+     * Tests whether the row is changing, or whether the database is near its connection limit. A
      * standby removes the files of a dropped database before it replays the commit, which a delayed standby postpones.
      */
-    private static final String IS_BUSY = "age(xmax) <= (SELECT age(pg_snapshot_xmin(pg_current_snapshot())::xid))"
-            + " OR datconnlimit > 0 AND pg_stat_get_db_numbackends(oid) + 2 > datconnlimit";
+    private static final String IS_BUSY =
+            IS_CHANGING + " OR datconnlimit > 0 AND pg_stat_get_db_numbackends(oid) + 2 > datconnlimit";
 
     static DatabaseList read(ServerSession session) throws SQLException {
         List<Optional<String>> server = session.row(SERVER);

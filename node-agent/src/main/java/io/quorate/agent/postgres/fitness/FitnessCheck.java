@@ -56,6 +56,7 @@ public final class FitnessCheck {
     private Optional<SortLocale> localeOfUsualLogin = Optional.empty();
     private ServerNeeds serverNeeds = ServerNeeds.NONE;
     private Map<NeededFile, String> fileFaults = new HashMap<>();
+    private List<Defect> missingLinks = List.of();
     private Set<String> defective = Set.of();
     private String serverRun = "";
     private String configuration = "";
@@ -155,6 +156,7 @@ public final class FitnessCheck {
             }
             DatabaseList list = DatabaseList.read(session);
             readServerNeeds(session, list.configuration());
+            missingLinks = TablespaceLinks.missing(session, context.files().data());
             isListed = true;
             localeOfUsualLogin = Optional.empty();
             apply(list);
@@ -310,7 +312,8 @@ public final class FitnessCheck {
         }
         boolean isChecked =
                 isListed && states.values().stream().allMatch(state -> state.isConcludedSince(firstPassOfServer));
-        latest = findings.toFitness(isChecked, refuted, installation.flatMap(Installation::architecture));
+        latest = findings.toFitness(isChecked, refuted, installation.flatMap(Installation::architecture))
+                .and(missingLinks);
         areAllDatabasesInaccessible = localeOfUsualLogin.isPresent()
                 || (!states.isEmpty() && states.values().stream().allMatch(this::rejectsLogins));
     }

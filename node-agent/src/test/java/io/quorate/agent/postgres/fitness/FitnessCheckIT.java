@@ -270,6 +270,24 @@ class FitnessCheckIT {
     }
 
     @Test
+    void a_tablespace_without_its_link_is_a_defect() throws IOException {
+        Path location = servers.root().resolve("ts");
+        TestServers.makeDirectory(location);
+        a.execute("CREATE TABLESPACE ts LOCATION '" + location + "'");
+        assertFitAfter(30);
+        String name = "pg_tblspc/"
+                + a.query("SELECT oid FROM pg_tablespace WHERE spcname = 'ts'").get(0);
+
+        Files.delete(a.dataFile(name));
+        onlyDefectAfter(21, Defect.Kind.VOLUME, name);
+
+        Files.createSymbolicLink(a.dataFile(name), location);
+        assertFitAfter(11);
+        a.execute("DROP TABLESPACE ts");
+        assertFitAfter(11);
+    }
+
+    @Test
     void a_missing_locale_is_named_although_no_database_accepts_a_session() {
         a.execute("UPDATE pg_database SET datcollate = 'xx_XX.UTF-8'");
         health.close();
