@@ -109,7 +109,7 @@ class FailingLoginsIT {
             }
             List<String> limited =
                     List.of(primary, cluster.dataNamesExcept(primary).get(0));
-            limited.forEach(node -> limitProcesses(node, "1"));
+            limited.forEach(node -> cluster.processes(node).limitProcesses(true));
             assertCritical(primary, ProblemCode.RESOURCES_EXHAUSTED, "TasksMax");
             Awaitility.await()
                     .during(Duration.ofSeconds(35))
@@ -125,7 +125,7 @@ class FailingLoginsIT {
                 assertThat(statement.executeUpdate("INSERT INTO t VALUES (1)")).isEqualTo(1);
             }
 
-            limited.forEach(node -> limitProcesses(node, "$(ulimit -Hu)"));
+            limited.forEach(node -> cluster.processes(node).limitProcesses(false));
             awaitWrite("the end of the limit", PROMISED);
             cluster.succeed("clusterctl", "wait", "--for", "healthy");
             assertThat(cluster.status().epoch()).isEqualTo(before.epoch());
@@ -149,25 +149,9 @@ class FailingLoginsIT {
                 .isEqualTo(6);
     }
 
-    /** Removes the files that this server's processes have mapped, and no other server's. */
     private void removeSharedMemory(String node) {
-        for (long pid : cluster.processes(node).postgres()) {
-            shell("grep -so '/dev/shm/PostgreSQL\\.[0-9]*$' /proc/" + pid + "/maps | xargs rm -f");
-        }
+        cluster.processes(node).removeSharedMemory();
         assertThatThrownBy(() -> connectTo(node).close()).hasMessageContaining("shared memory segment");
-    }
-
-    /** Sets the soft limit as the owner of the postmaster, which needs no capability. */
-    private void limitProcesses(String node, String limit) {
-        long pid = cluster.processes(node).postmaster();
-        shell("setpriv --reuid $(stat -c %u /proc/" + pid + ") --regid $(stat -c %g /proc/" + pid
-                + ") --keep-groups prlimit --pid " + pid + " --nproc=" + limit + ":");
-    }
-
-    private static void shell(String command) {
-        ProgramRun run =
-                ProgramRun.of(Map.of("PATH", ProgramRun.DEFAULT_PATH), TIMEOUT, List.of("bash", "-c", command));
-        assertThat(run.exitCode()).as(run.output()).isZero();
     }
 
     private void awaitWrite(String after, Duration limit) {

@@ -54,6 +54,23 @@ public record ClusterStatus(JsonNode json) {
                 .orElse(MissingNode.getInstance());
     }
 
+    /** Returns the nodes whose loss the cluster is predicted to survive without an operator and without losing a write. */
+    public List<String> survivableLosses() {
+        return stream(json.path("losses"))
+                .filter(loss -> loss.path("nodes").size() == 1)
+                .filter(loss -> loss.path("automatic").asBoolean()
+                        && !loss.path("may_lose_writes").asBoolean())
+                .map(loss -> loss.path("nodes").path(0).asText())
+                .toList();
+    }
+
+    /** Returns the problems that have the code. */
+    public List<JsonNode> problemsWith(ProblemCode code) {
+        return stream(json.path("problems"))
+                .filter(problem -> problem.path("code").asText().equals(code.id()))
+                .toList();
+    }
+
     /** Returns the recorded synchronous standbys, or empty while the lease holder's epoch is not established. */
     public Optional<List<String>> established() {
         JsonNode sync = json.path("sync");

@@ -43,6 +43,7 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
     private final AgentHome home;
     private final ClusterShape shape;
     private final Map<String, String> sites;
+    private final Optional<HostSystems> systems;
     private final Map<String, String> settings = new HashMap<>();
     private final String login;
     private final Path binaries = LocalCluster.postgresPrograms();
@@ -52,8 +53,13 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
     public final String password;
 
     private NetworkedCluster(
-            UnpackedPrograms programs, NodeNetwork network, ClusterShape shape, Map<String, String> sites)
+            UnpackedPrograms programs,
+            NodeNetwork network,
+            ClusterShape shape,
+            Map<String, String> sites,
+            Optional<HostSystems> systems)
             throws IOException {
+        this.systems = systems;
         this.shape = shape;
         this.sites = sites;
         this.programs = programs;
@@ -87,7 +93,7 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
      */
     public static NetworkedCluster up(ClusterShape shape, Map<String, String> sites, int roundTrip, int jitter)
             throws IOException {
-        return up(shape, sites, roundTrip, jitter, Optional.empty(), Map.of());
+        return up(shape, sites, roundTrip, jitter, Optional.empty(), Optional.empty(), Map.of());
     }
 
     /** Creates and starts a cluster that supports {@link NodeNetwork#delayFlushes}. */
@@ -98,7 +104,13 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
     /** Works like the previous method, with agent settings that are keyed by environment variable name. */
     public static NetworkedCluster up(ClusterShape shape, SlowFlushes flushes, Map<String, String> settings)
             throws IOException {
-        return up(shape, Map.of(), 0, 0, Optional.of(flushes), settings);
+        return up(shape, Map.of(), 0, 0, Optional.of(flushes), Optional.empty(), settings);
+    }
+
+    /** Creates and starts a cluster of three data nodes, each with its own operating system. */
+    public static NetworkedCluster up(HostSystems systems, Optional<SlowFlushes> flushes, Map<String, String> settings)
+            throws IOException {
+        return up(ClusterShape.ofData(NAMES.size()), Map.of(), 0, 0, flushes, Optional.of(systems), settings);
     }
 
     private static NetworkedCluster up(
@@ -107,12 +119,13 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
             int roundTrip,
             int jitter,
             Optional<SlowFlushes> flushes,
+            Optional<HostSystems> systems,
             Map<String, String> settings)
             throws IOException {
         UnpackedPrograms programs = UnpackedPrograms.ofThisRun();
         NodeNetwork network = NodeNetwork.of(shape.names());
         flushes.ifPresent(network::preload);
-        NetworkedCluster cluster = new NetworkedCluster(programs, network, shape, sites);
+        NetworkedCluster cluster = new NetworkedCluster(programs, network, shape, sites, systems);
         cluster.settings.putAll(settings);
         try {
             network.divide(roundTrip == 0 ? Map.of() : sites, roundTrip, jitter, cluster.home.directory());
@@ -214,7 +227,9 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
     public void start(String name) {
         List<String> supervisor = ServerAccount.command(List.of(
                 home.directory().resolve("supervise").toString(), node(name).toString()));
-        List<String> command = new ArrayList<>(List.of("setsid", "--fork"));
+        List<String> command = new ArrayList<>();
+        systems.ifPresent(own -> command.addAll(own.bootPrefix(node(name))));
+        command.addAll(List.of("setsid", "--fork"));
         command.addAll(supervisor);
         succeed(network.on(name, command));
     }
@@ -318,6 +333,10 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
         AgentLog log = AgentLog.of(node(name));
         NodeProcesses.signal("TERM", agent(name));
         awaitThat("the agent of " + name + " runs", Incident.STREAMS, log::isRunning);
+    }
+
+    public NodeProcesses processes(String name) {
+        return new NodeProcesses(data(name));
     }
 
     public void killPostmaster(String name) {

@@ -14,16 +14,16 @@ import java.util.Map;
  * @param node the directory of the node
  */
 public record NodeFiles(Path node) {
-    /** Copies the data directory, the Raft log and the state directory. */
+    /** Copies the data directory, the Raft log, the state directory and the volume of {@link HostSystems}. */
     public void snapshot() {
         shell("mkdir snapshot && ls >snapshot/.names"
-                + " && for each in data raft state; do [ ! -e $each ] || cp -a $each snapshot || exit; done");
+                + " && for each in data raft state disk; do [ ! -e $each ] || cp -a $each snapshot || exit; done");
     }
 
     /** Restores the snapshot, and removes the directories that a clone or a restore has created since. */
     public void revert() throws IOException {
         SharedSegment.releaseBelow(node);
-        shell("rm -rf data raft state $(ls | grep -vxFf snapshot/.names) && mv snapshot/* . && rm -r snapshot");
+        shell("rm -rf data raft state disk $(ls | grep -vxFf snapshot/.names) && mv snapshot/* . && rm -r snapshot");
         if (Files.exists(node.resolve("data"))) {
             DataIncarnation.carryOver(node);
         }

@@ -40,6 +40,28 @@ public record NodeProcesses(Path data) {
         postgres().stream().filter(pid -> commandLine(pid).contains(title)).forEach(pid -> signal("STOP", pid));
     }
 
+    /** Removes the shared memory files that this server's processes have mapped, and no other server's. */
+    public void removeSharedMemory() {
+        for (long pid : postgres()) {
+            bash("grep -so '/dev/shm/PostgreSQL\\.[0-9]*$' /proc/" + pid + "/maps | xargs rm -f");
+        }
+    }
+
+    /** Makes every fork of the running server fail, or lets it succeed again. Its owner needs no capability to set the soft limit. */
+    public void limitProcesses(boolean isLimited) {
+        for (long pid : postgres()) {
+            String process = "/proc/" + pid;
+            bash("setpriv --reuid $(stat -c %u " + process + ") --regid $(stat -c %g " + process
+                    + ") --keep-groups prlimit --pid " + pid + " --nproc=" + (isLimited ? "1" : "$(ulimit -Hu)")
+                    + ": || [ ! -e " + process + "/cwd ]");
+        }
+    }
+
+    private static void bash(String script) {
+        ProgramRun.of(Map.of(), Duration.ofSeconds(30), List.of("bash", "-c", script))
+                .checkedOutput();
+    }
+
     /** Sends a signal, named without the SIG prefix. Returns false if the process does not exist. */
     public static boolean signal(String signal, long pid) {
         List<String> command = List.of("sh", "-c", "kill -s " + signal + " " + pid);

@@ -3,11 +3,12 @@ package io.quorate.deploy.maintenance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.quorate.common.ProblemCode;
 import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.BackupRepository;
-import io.quorate.deploy.harness.ClusterShape;
 import io.quorate.deploy.harness.ClusterStatus;
 import io.quorate.deploy.harness.EpochOrder;
+import io.quorate.deploy.harness.HostSystems;
 import io.quorate.deploy.harness.InsertLoad;
 import io.quorate.deploy.harness.NetworkedCluster;
 import io.quorate.deploy.harness.NodeFiles;
@@ -17,6 +18,7 @@ import io.quorate.deploy.harness.ServerProbe;
 import io.quorate.deploy.harness.SlowFlushes;
 import io.quorate.deploy.harness.UnpackedPrograms;
 import io.quorate.deploy.harness.Waiting;
+import io.quorate.deploy.harness.WordTables;
 import io.quorate.deploy.harness.WritableWatch;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,6 +30,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.PrimitiveIterator;
 import java.util.Random;
 import java.util.Set;
@@ -46,7 +49,8 @@ import org.junit.jupiter.api.Test;
  * a client inserts rows. The operator may then only start stopped hosts and run the commands that the hints of the status
  * name. The cluster must become healthy, with every acknowledged row on all nodes.
  *
- * <p>From round 4 on, every second round has a {@link HostFault}. Sixteen rounds cover each on a primary and on a standby.
+ * <p>From round 4 on, every second round has a {@link HostFault}. 36 rounds cover each on a primary and on a standby.
+ * While a fault lasts, the operator also tests the status: it kills a node whose loss the cluster is said to survive.
  *
  * <p>A round's number seeds its choices. {@code -Dseed=N} selects the first round, and {@code -Doperator.minutes=N}
  * continues for that time. {@code -Doperator.only=N,M} runs only those rounds.
@@ -57,7 +61,7 @@ import org.junit.jupiter.api.Test;
 @Tag("extended")
 @Requires(
         namespaces = true,
-        tools = {"gcc", "iptables"})
+        tools = {"gcc", "iptables", "locales"})
 class RandomOperatorIT {
     private static final int ROUNDS = Integer.getInteger("operator.rounds", 3);
     private static final Duration RUN_TIME = Duration.ofMinutes(Integer.getInteger("operator.minutes", 0));
@@ -75,7 +79,7 @@ class RandomOperatorIT {
     private static final int FIRST_HOST_FAULT = 4;
 
     /** A run of this length must have seen the effect of every host fault in both roles. */
-    private static final Duration LONG_RUN = Duration.ofMinutes(45);
+    private static final Duration LONG_RUN = Duration.ofMinutes(100);
 
     /** The time for the status to report a lasting fault. A standby's port is probed every 30 s. */
     private static final Duration DETECTION = Duration.ofSeconds(50);
@@ -85,6 +89,9 @@ class RandomOperatorIT {
 
     /** Exceeds the time for which the last report of a killed agent stays valid. */
     private static final Duration REPORT_VALIDITY = Duration.ofSeconds(3);
+
+    /** The time in which the cluster must recover by itself from the loss of a node. */
+    private static final Duration TAKEOVER = Duration.ofSeconds(90);
 
     private static final int REVERTED_ROWS = 300;
 
@@ -112,7 +119,7 @@ class RandomOperatorIT {
             "policy set lease.duration=NUMBERs --yes",
             "member set STANDBY --maintenance on");
 
-    /** The commands that take turns with the host faults. Their number is odd, so that each meets every fault and role. */
+    /** The commands that take turns with the host faults. Their number is prime, so that each meets every fault and role. */
     private static final List<String> HOST_FAULT_COMMANDS = List.of(
             "pause",
             "switchover --yes",
@@ -122,7 +129,9 @@ class RandomOperatorIT {
             "stop --yes",
             "switchover --to STANDBY --yes",
             "backup now",
-            "policy set lease.duration=NUMBERs --yes");
+            "policy set lease.duration=NUMBERs --yes",
+            "restart STANDBY --yes",
+            "reload");
 
     private static final List<String> FAULTS =
             List.of("PRIMARY host", "STANDBY host", "PRIMARY agent", "STANDBY agent", "PRIMARY postgres");
@@ -144,22 +153,31 @@ class RandomOperatorIT {
     /** The node whose client certificate and Unix socket the operator uses. */
     private String console = "n3";
 
+    private final HostSystems systems;
+    private int survivedLosses;
+
+    RandomOperatorIT() throws IOException {
+        systems = new HostSystems(NetworkedCluster.NAMES);
+    }
+
     @Test
     void the_hints_lead_back_to_health_after_any_two_commands_and_no_row_is_lost() throws IOException, SQLException {
         if (!RUN_TIME.isZero()) {
             UnpackedPrograms.ofThisRun().recordClasses();
         }
         try (NetworkedCluster cluster =
-                NetworkedCluster.up(ClusterShape.ofData(3), new SlowFlushes(), BackupRepository.LONG_LEASE)) {
+                NetworkedCluster.up(systems, Optional.of(new SlowFlushes()), BackupRepository.LONG_LEASE)) {
+            WordTables words = WordTables.create(cluster, Optional.of(systems.tablespace()));
             enableBackups(cluster);
             // The hosts share the connection timeout, so a blocked first host would hide the others.
             InsertLoad load = InsertLoad.start(cluster.jdbcUrl() + "&loadBalanceHosts=true");
             try (load) {
                 for (PrimitiveIterator.OfInt rounds = rounds().iterator(); rounds.hasNext(); ) {
-                    runRound(cluster, load, rounds.nextInt());
+                    runRound(cluster, load, words, rounds.nextInt());
                 }
             } finally {
                 System.out.printf("RESULT %d acknowledged rows%n", load.count());
+                System.out.printf("RESULT %d predicted losses survived%n", survivedLosses);
                 effects.forEach((fault, all) -> System.out.printf(
                         "RESULT %s: %d injected, %d took effect%n",
                         fault, all.size(), Collections.frequency(all, true)));
@@ -173,6 +191,9 @@ class RandomOperatorIT {
             assertThat(silentCommands).as("commands that waited silently").isEmpty();
         }
         if (RUN_TIME.compareTo(LONG_RUN) >= 0) {
+            assertThat(survivedLosses)
+                    .as("nodes killed on the word of the status")
+                    .isPositive();
             assertThat(effects)
                     .hasSize(2 * HostFault.values().length)
                     .allSatisfy((fault, all) ->
@@ -205,22 +226,23 @@ class RandomOperatorIT {
         return round >= FIRST_HOST_FAULT && round % 2 == 0;
     }
 
-    private void runRound(NetworkedCluster cluster, InsertLoad load, int round) throws IOException {
+    private void runRound(NetworkedCluster cluster, InsertLoad load, WordTables words, int round) throws IOException {
         System.out.printf("round %d at %tT%n", round, System.currentTimeMillis());
         hintsSince.clear();
         if (!hasHostFault(round)) {
             disturb(cluster, Rounds.randomFor(round));
-            recover(cluster, load, round);
+            recover(cluster, load, words, round);
             return;
         }
         try (WritableWatch watch = WritableWatch.on(
                 NetworkedCluster.NAMES.stream().map(cluster::probe).toList())) {
-            runHostFault(cluster, load, round);
+            runHostFault(cluster, load, words, round);
             watch.assertOneAfterTheOther();
         }
     }
 
-    private void runHostFault(NetworkedCluster cluster, InsertLoad load, int round) throws IOException {
+    private void runHostFault(NetworkedCluster cluster, InsertLoad load, WordTables words, int round)
+            throws IOException {
         HostFault[] faults = HostFault.values();
         int turn = (round - FIRST_HOST_FAULT) / 2;
         HostFault fault = faults[turn % faults.length];
@@ -229,8 +251,11 @@ class RandomOperatorIT {
         List<String> standbys = cluster.namesExcept(primary);
         String node = turn / faults.length % 2 == 0 ? primary : standbys.get(0);
         String command = HOST_FAULT_COMMANDS.get(turn % HOST_FAULT_COMMANDS.size());
-        if (command.startsWith("restore") && fault.killsHost() && node.equals(primary)) {
-            // A restore accepts the loss of any WAL that a dead primary has not archived.
+        // A restore accepts the loss of any WAL that a dead primary has not archived, and a rebuild gives up a missing
+        // volume.
+        boolean losesWal = command.startsWith("restore") && fault.killsHost() && node.equals(primary);
+        boolean losesVolume = command.startsWith("reinit") && fault == HostFault.MISSING_VOLUME;
+        if (losesWal || losesVolume) {
             command = "restart PRIMARY --in-place --yes";
         }
         String line = draw(List.of(command), draws, primary, standbys.get(draws.nextInt(2)));
@@ -246,10 +271,10 @@ class RandomOperatorIT {
         String role = cluster.awaitHealthy().role(node);
 
         overlap(cluster, line, fault, node, draws);
-        boolean isReported = !fault.killsHost() && repairOnceReported(cluster, load, fault, node);
-        recover(cluster, load, round);
+        boolean isReported = fault.lasts() && repairOnceReported(cluster, load, words, fault, node, draws);
+        recover(cluster, load, words, round);
 
-        boolean tookEffect = fault.killsHost() ? files.raftIncarnation() > incarnation : isReported;
+        boolean tookEffect = fault.lasts() ? isReported : files.raftIncarnation() > incarnation;
         effects.computeIfAbsent(fault + " on a " + role, unused -> new ArrayList<>())
                 .add(tookEffect);
     }
@@ -260,13 +285,13 @@ class RandomOperatorIT {
         boolean isFaultFirst = draws.nextInt(3) == 0;
         TypedCommand command;
         if (isFaultFirst) {
-            fault.inject(cluster, node);
+            fault.inject(cluster, systems, node);
             pauseRandomly(draws);
             command = type(cluster, line);
         } else {
             command = type(cluster, line);
             pauseRandomly(draws);
-            fault.inject(cluster, node);
+            fault.inject(cluster, systems, node);
         }
         if (draws.nextBoolean()) {
             startStoppedHosts(cluster);
@@ -276,16 +301,44 @@ class RandomOperatorIT {
     }
 
     /** Follows the hints under a lasting fault, and then repairs it. Returns true if the status has reported the fault. */
-    private boolean repairOnceReported(NetworkedCluster cluster, InsertLoad load, HostFault fault, String node)
+    private boolean repairOnceReported(
+            NetworkedCluster cluster, InsertLoad load, WordTables words, HostFault fault, String node, Random draws)
             throws IOException {
+        startStoppedHosts(cluster);
         boolean isReported = followHintsUntil(cluster, DETECTION, status -> fault.isReported(status, node));
         int before = load.count();
         followHintsUntil(cluster, REPAIR_DELAY, status -> false);
         System.out.printf(
                 "  reported: %b; %d rows were acknowledged from then until the repair%n",
                 isReported, load.count() - before);
-        HostFault.repair(cluster, node);
+        killSurvivableNode(cluster, load, words, draws);
+        fault.repair(cluster, systems, node);
         return isReported;
+    }
+
+    /** Kills a node whose loss the status says the cluster survives, if there is one. The application must then work without any hint. */
+    private void killSurvivableNode(NetworkedCluster cluster, InsertLoad load, WordTables words, Random draws) {
+        ClusterStatus status = cluster.status();
+        List<String> survivable = status.survivableLosses();
+        System.out.printf("  survives the loss of %s with the problems %s%n", survivable, status.problems());
+        if (survivable.isEmpty()) {
+            return;
+        }
+        // The loss of the primary tests the most, so it is preferred.
+        String victim = status.primary()
+                .filter(primary -> survivable.contains(primary) && draws.nextBoolean())
+                .orElseGet(() -> survivable.get(draws.nextInt(survivable.size())));
+        crash(cluster, victim, "host");
+        words.assertUsableWithin(TAKEOVER);
+        awaitRows(cluster, load, 1);
+        System.out.printf(
+                "  %tT survived the loss of %s, a %s; the primary is %s%n",
+                System.currentTimeMillis(),
+                victim,
+                status.role(victim),
+                cluster.status().primary().orElse("unknown"));
+        survivedLosses++;
+        startStoppedHosts(cluster);
     }
 
     private static void pauseRandomly(Random draws) {
@@ -336,7 +389,7 @@ class RandomOperatorIT {
                 .replace("NUMBER", Integer.toString(12 + draws.nextInt(7)));
     }
 
-    private void recover(NetworkedCluster cluster, InsertLoad load, int round) throws IOException {
+    private void recover(NetworkedCluster cluster, InsertLoad load, WordTables words, int round) throws IOException {
         // A lost host stays off at first, so that the operator also follows the hints for a cluster without a primary.
         followHintsUntil(
                 cluster,
@@ -348,6 +401,7 @@ class RandomOperatorIT {
         startStoppedHosts(cluster);
         awaitNoProblem(cluster, round);
         assertRowsOnAllNodes(cluster, load, round);
+        words.assertUsableWithin(RECOVERY_TIMEOUT);
         // The first healthy status may have contained the last report of a killed process.
         awaitNoProblem(cluster, round);
     }
@@ -394,7 +448,10 @@ class RandomOperatorIT {
         ClusterStatus status = cluster.status();
         List<String> named = new ArrayList<>();
         for (JsonNode problem : status.json().path("problems")) {
-            problem.path("commands").forEach(command -> named.add(command.asText()));
+            // The command for a missing volume gives it up. The operator mounts it instead.
+            if (!problem.path("code").asText().equals(ProblemCode.VOLUME_MISSING.id())) {
+                problem.path("commands").forEach(command -> named.add(command.asText()));
+            }
         }
         named.removeIf(command -> !command.startsWith("clusterctl ")
                 || NOT_FOLLOWED.matcher(command).find());
