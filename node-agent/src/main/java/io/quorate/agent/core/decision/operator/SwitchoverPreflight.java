@@ -62,7 +62,8 @@ public final class SwitchoverPreflight {
 
     private static final Conditions<Target> FIT_TARGET = TARGET.and(Condition.single(
             "the target is as fit as the primary, unless the request has --accept-unfit, or the primary's node is stopped or its disk is full",
-            target -> FitnessProblems.ofTarget(target.view(), target.node())));
+            target -> FitnessProblems.ofTarget(target.view(), target.node())
+                    .map(reason -> reason + " (--accept-unfit overrides this)")));
 
     static final List<Conditions<?>> CONDITIONS = List.of(PRIMARY, FIT_TARGET);
 

@@ -98,8 +98,10 @@ final class UnfitNodeTest {
         ClusterView view = cluster(REFUTES, LACKS, REFUTES).view();
 
         assertThat(OperationConflicts.checkSwitchover(view, Optional.of(B)))
-                .isEqualTo(new Preflight.Refused(
-                        List.of("node-b cannot serve all its data: ip4r is not installed; install ip4r")));
+                .isEqualTo(
+                        new Preflight.Refused(
+                                List.of(
+                                        "node-b cannot serve all its data: ip4r is not installed; install ip4r (--accept-unfit overrides this)")));
         assertThat(target(OperationConflicts.checkSwitchover(view, Optional.empty())))
                 .isEqualTo(C);
         assertThat(target(OperationConflicts.checkSwitchoverToUnfit(view, Optional.of(B))))
