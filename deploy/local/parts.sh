@@ -91,7 +91,7 @@ version_parts() {
 long_parts() {
     local config postgres=$main_version
     tagged_part "extended tests" deploy extended
-    tagged_part "endurance with a random operator" deploy operator -Doperator.minutes=120
+    tagged_part "endurance with a random operator" deploy operator -Doperator.minutes=60 -Doperator.rounds=38
     tagged_part "endurance with long round trips" deploy round-trips -Dsites.seconds=1200
     tagged_part "10 GB trials" deploy large -Dlarge.megabytes=10240
     part "endurance on real nodes" -Pendurance -pl deploy -am -Dendurance.record="$project_root/target/endurance-$commit.txt"

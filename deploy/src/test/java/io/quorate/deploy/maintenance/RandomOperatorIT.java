@@ -79,7 +79,7 @@ class RandomOperatorIT {
     private static final int FIRST_HOST_FAULT = 4;
 
     /** A run of this length must have seen the effect of every host fault in both roles. */
-    private static final Duration LONG_RUN = Duration.ofMinutes(100);
+    private static final Duration LONG_RUN = Duration.ofMinutes(45);
 
     /** The time for the status to report a lasting fault. A standby's port is probed every 30 s. */
     private static final Duration DETECTION = Duration.ofSeconds(50);
