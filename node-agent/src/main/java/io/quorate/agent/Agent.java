@@ -215,7 +215,7 @@ public final class Agent implements AutoCloseable {
         ClusterViews views = new ClusterViews(self, log, board, config.statusInterval(), System::nanoTime);
         RunningOperations operations = new RunningOperations(self, views::now, journal);
         var monitor = new HealthMonitor(self, config.directories().raft(), health, views::now);
-        var switchovers = new AutomaticSwitchovers(self, health, views::now, router, journal);
+        var switchovers = new AutomaticSwitchovers(self, health, monitor, views::now, router, journal);
         ClientPorts ports = new ClientPorts(config);
         StatusExchange exchange = opened(new StatusExchange(
                 source,
@@ -227,7 +227,7 @@ public final class Agent implements AutoCloseable {
                 local,
                 transportTask::problems,
                 configWatch::notes,
-                () -> health().withLatencies(monitor.latencies(switchovers.obstacle())),
+                () -> health().withLatencies(monitor.latencies(switchovers.obstacle(), switchovers.workload())),
                 operations));
         LeaseClock clock = new LeaseClock(new ProcUptimeClock());
         opened(DeadlineFence.start(clock, new ProcUptimeClock(), () -> fenceAtDeadline(journal, log)));

@@ -33,7 +33,7 @@ public record ReasonFields(
         SUSPECTED,
         OPERATION_FAILED,
         ADDRESSES_CHANGED,
-        /** The primary has requested the switchover because it is degraded. A grant during that switchover has the flag too. */
+        /** The primary has requested a switchover or released its lease because it is degraded. The next grant has the flag too. */
         DEGRADED
     }
 

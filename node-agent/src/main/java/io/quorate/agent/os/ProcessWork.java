@@ -102,12 +102,6 @@ public final class ProcessWork implements Progress {
         return Sample.number(Sample.file(pid, "io"), "wchar:");
     }
 
-    /** Returns how many bytes a process and its exited children have transferred from and to disks. */
-    public static long diskBytesOf(long pid) {
-        String io = Sample.file(pid, "io");
-        return Sample.number(io, "read_bytes:") + Sample.number(io, "write_bytes:");
-    }
-
     private record Sample(long nanos, char state, long ticks, long switches, long read, long written) {
 
         static Optional<Sample> of(long pid) {

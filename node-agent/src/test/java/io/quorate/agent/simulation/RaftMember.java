@@ -21,6 +21,7 @@ final class RaftMember {
     private Leadership leadership = new Leadership(0, Optional.empty(), false);
     private long silence;
     private long flushNanos;
+    private int diskOperationsPerSecond;
     private Runnable changed = () -> {};
 
     RaftMember(RaftGroup group, NodeId id, BooleanSupplier isUp) {
@@ -39,6 +40,15 @@ final class RaftMember {
 
     void slowDownDisk(int millis) {
         flushNanos = millis * Dice.MS;
+    }
+
+    /** Sets the work that the kernel's counters show. With 0, the host has no such counters. */
+    void loadDisk(int operationsPerSecond) {
+        diskOperationsPerSecond = operationsPerSecond;
+    }
+
+    int diskOperationsPerSecond() {
+        return diskOperationsPerSecond;
     }
 
     /** Returns the time of a flush, or 0 in a run that measures no latencies. */

@@ -3,6 +3,7 @@ package io.quorate.agent.api.http;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.quorate.agent.core.observation.NodeRole;
 import io.quorate.agent.core.observation.NodeStatus;
+import io.quorate.agent.core.observation.ServerVersion;
 import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;

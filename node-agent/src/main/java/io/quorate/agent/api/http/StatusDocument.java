@@ -6,6 +6,7 @@ import io.quorate.agent.core.observation.NodeRole;
 import io.quorate.agent.core.observation.NodeState;
 import io.quorate.agent.core.observation.NodeStatus;
 import io.quorate.agent.core.observation.SeenStatus;
+import io.quorate.agent.core.observation.ServerVersion;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
 import java.time.Duration;

@@ -143,7 +143,7 @@ public record Candidacy(
         Comparator<Promise> byPosition = (left, right) -> history.compare(right.position(), left.position());
         Comparator<Promise> byPriority = Comparator.comparingInt(candidate -> priority(state, candidate.node()));
         return Comparator.comparing((Promise candidate) -> priority(state, candidate.node()) == 0)
-                .thenComparing(candidate -> isBlockedAndNotNeeded(vacant, candidate.node()))
+                .thenComparing(candidate -> isImpairedAndNotNeeded(vacant, candidate.node()))
                 .thenComparing(candidate -> isUnfitAndNotNeeded(state, unfitness, candidate.node()))
                 .thenComparing(byPosition)
                 .thenComparing(candidate -> !stopped.equals(Optional.of(candidate.node())))
@@ -157,9 +157,13 @@ public record Candidacy(
                 .thenComparing(Promise::node);
     }
 
-    private static boolean isBlockedAndNotNeeded(ClusterView vacant, NodeId node) {
+    private static boolean isImpairedAndNotNeeded(ClusterView vacant, NodeId node) {
         boolean isBlocked = PortEvidence.seemsBlocked(vacant, node) || PortEvidence.hasJustGivenWay(vacant, node);
-        return isBlocked && isNotNeeded(vacant.state(), node);
+        boolean hasDefectiveDisk = vacant.state()
+                .vacancy()
+                .filter(last -> last.lastHolder().equals(node) && GivingWay.wasForDisk(vacant, last))
+                .isPresent();
+        return (isBlocked || hasDefectiveDisk) && isNotNeeded(vacant.state(), node);
     }
 
     /** The last primary is never less fit than itself, but it may have booted with an empty disk. {@link LossLimit} still applies. */

@@ -1,8 +1,10 @@
 package io.quorate.agent.core.decision;
 
 import io.quorate.agent.core.observation.ClusterView;
+import io.quorate.agent.core.observation.DiskWork;
 import io.quorate.agent.core.observation.Latencies;
 import io.quorate.agent.core.observation.Latency;
+import io.quorate.agent.core.observation.Workload;
 import io.quorate.consensus.model.NodeId;
 import java.util.Collections;
 import java.util.Comparator;
@@ -19,7 +21,7 @@ import java.util.stream.Stream;
  * @param othersMs the typical value of the other nodes
  */
 public record Degradation(NodeId node, Resource resource, Latency latency, int othersMs) {
-    private static final int SLOW_MS = 100;
+    public static final int SLOW_MS = 100;
     private static final int RATIO = 5;
 
     /** A link that loses packets is degraded from this mean delay on, although most of its round trips are fast. */
@@ -56,6 +58,20 @@ public record Degradation(NodeId node, Resource resource, Latency latency, int o
     /** Returns true if the delay still occurs. The other figures stay high for up to 8 s after a repair. */
     public boolean isOngoing() {
         return latency.recentMs() >= SLOW_MS;
+    }
+
+    /** Returns true if the node's own load is known to be enough to explain the delay. */
+    public boolean isSaturated(Workload workload) {
+        return switch (resource) {
+            case WAL_DISK -> workload.areDisks(DiskWork.Verdict.SATURATED);
+            case RAFT_DISK -> false;
+            case NETWORK -> workload.isNetworkBusy();
+        };
+    }
+
+    /** Returns true if the flushes are fast in themselves, and not only by comparison. */
+    public static boolean isFast(Latency flushes) {
+        return flushes.typicalMs() < SLOW_MS;
     }
 
     public boolean delaysCommits() {

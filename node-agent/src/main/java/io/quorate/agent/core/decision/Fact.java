@@ -4,9 +4,11 @@ import io.quorate.agent.core.decision.NodeFacts.Server;
 import io.quorate.agent.core.decision.NodeFacts.Standing;
 import io.quorate.agent.core.decision.sync.SyncWork;
 import io.quorate.agent.core.observation.DataDirectory;
+import io.quorate.agent.core.observation.GiveWayCause;
 import io.quorate.agent.core.observation.NodeView;
 import io.quorate.agent.core.observation.ServerProcess;
 import io.quorate.agent.core.observation.TcpPort;
+import java.util.Optional;
 import java.util.function.BiPredicate;
 
 /**
@@ -52,8 +54,17 @@ public enum Fact {
             "a failover is pending to a node that keeps commits which this primary lacks",
             (view, sync) -> LastCopy.isChosenElsewhere(view)),
     /** This primary is losing its synchronous standbys, and must give way; see {@link UnreachablePrimary}. */
-    UNREACHABLE(Scope.ENDING_HOLDER, "no synchronous standby receives WAL", (view, sync) -> sync.mustGiveWay()),
-    GIVING_WAY(Scope.ENDING_HOLDER, "", (view, sync) -> UnreachablePrimary.isGivingWay(view)),
+    UNREACHABLE(
+            Scope.ENDING_HOLDER,
+            "no synchronous standby receives WAL",
+            (view, sync) -> sync.giveWay().equals(Optional.of(GiveWayCause.BLOCKED_PORT))),
+    /** This primary must give way because of its disk, or is doing so. */
+    DISK_DEFECTIVE(
+            Scope.ENDING_HOLDER,
+            "for 20 s, each flush took at least 500 ms although the disks were almost idle",
+            (view, sync) -> sync.giveWay().equals(Optional.of(GiveWayCause.DEFECTIVE_DISK))
+                    || GivingWay.isFor(view, GiveWayCause.DEFECTIVE_DISK)),
+    GIVING_WAY(Scope.ENDING_HOLDER, "", (view, sync) -> GivingWay.cause(view).isPresent()),
     RELEASED(
             Scope.ENDED_CLUSTER,
             "the cluster has been detached",

@@ -211,6 +211,9 @@ final class GrantRules {
                         ? LegacyText.leaseReleasedReason(vacancy.lastHolder().name(), vacancy.reason())
                         : LegacyText.leaseExpiredReason(vacancy.lastHolder().name())
                                 + (vacancy.wasDeclaredDown() ? " because " + vacancy.reason() : "")
+                                + (GivingWay.wasForDisk(view.cluster(), vacancy)
+                                        ? " because its disk is defective"
+                                        : "")
                                 + unknownLoss(view, vacancy, to))
                 .orElse(LegacyText.NO_LEASE_HOLDER_REASON);
     }
@@ -236,9 +239,13 @@ final class GrantRules {
                         fields.reliedOn().stream().map(NodeId::name).map(LegacyText::reliedOnPromise))
                 .collect(Collectors.joining());
         boolean isDegraded = view.state()
-                .switchover()
-                .filter(pending -> pending.fields().has(Flag.DEGRADED))
-                .isPresent();
+                        .switchover()
+                        .filter(pending -> pending.fields().has(Flag.DEGRADED))
+                        .isPresent()
+                || view.state()
+                        .vacancy()
+                        .filter(last -> GivingWay.wasForDisk(view.cluster(), last))
+                        .isPresent();
         return new Propose(new GrantLease(
                 to,
                 view.state().lastEpoch().next(),

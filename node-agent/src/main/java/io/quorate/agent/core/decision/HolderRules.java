@@ -27,7 +27,8 @@ final class HolderRules {
             CrashRules.RESTART_BY_PREFERENCE,
             CrashRules.RESTART_TO_KEEP_STANDBY,
             CrashRules.RESTART_AFTER_FAILOVER,
-            UnreachablePrimary.STOP,
+            GivingWay.STOP_FOR_PORT,
+            GivingWay.STOP_FOR_DISK,
             new NodeRule(
                     "N32",
                     "PostgreSQL is down on the lease holder: start it fenced (read-only)",

@@ -49,7 +49,8 @@ final class LeaseRules {
                             && !facts.is(Fact.GIVEN_BACK)
                             && facts.isReadOnly(),
                     NodeAction.RELEASE),
-            UnreachablePrimary.RELEASE,
+            GivingWay.RELEASE_FOR_PORT,
+            GivingWay.RELEASE_FOR_DISK,
             new NodeRule(
                     "N15",
                     "PostgreSQL has stopped on the primary and a standby can take over: release the lease, or let it expire",

@@ -6,15 +6,19 @@ import io.quorate.agent.core.decision.NodeDecision;
 import io.quorate.agent.core.decision.NodeFacts;
 import io.quorate.agent.core.decision.NodeFactsReader;
 import io.quorate.agent.core.decision.NodeRules;
+import io.quorate.agent.core.decision.operator.DefectiveDisk;
 import io.quorate.agent.core.decision.sync.SyncWork;
 import io.quorate.agent.core.fencing.OwnEpoch;
 import io.quorate.agent.core.loop.eager.SuspicionMonitor;
+import io.quorate.agent.core.observation.ClusterView;
 import io.quorate.agent.core.observation.CrashPolicy;
 import io.quorate.agent.core.observation.Fitness;
+import io.quorate.agent.core.observation.GiveWayCause;
 import io.quorate.agent.core.observation.GuardView;
 import io.quorate.agent.core.observation.HealthReport;
 import io.quorate.agent.core.observation.LeaseView;
 import io.quorate.agent.core.observation.NodeView;
+import io.quorate.agent.core.observation.SeenStatus;
 import io.quorate.agent.core.observation.ServerObservation;
 import io.quorate.agent.core.observation.ServerRequest;
 import io.quorate.agent.core.observation.StopLimit;
@@ -436,8 +440,7 @@ public final class AgentLoop implements AutoCloseable {
         parts.server().rejoinSteps().map(RejoinSteps::isPortClosed).ifPresent(memory::recordPort);
         for (int i = 0; i < ACTIONS_PER_ITERATION; i++) {
             NodeView view = view(applied.state(), observation);
-            SyncWork standbys =
-                    sync.work(view, renewals.isConfirmedUnder(view.state().settings()));
+            SyncWork standbys = syncWork(view);
             NodeFacts facts = NodeFactsReader.read(view, standbys);
             NodeDecision decision = NodeRules.decide(facts);
             // The observation predates the last kill or operation. Acting on it could kill a newly started server.
@@ -449,8 +452,9 @@ public final class AgentLoop implements AutoCloseable {
             if (isClosed || isFenced || decision.action() == NodeAction.WAIT) {
                 return;
             }
-            if (decision.action() == NodeAction.KILL_SERVER && standbys.mustGiveWay()) {
-                ports.recordGivingWay(view.state().lastEpoch(), Duration.ZERO);
+            if (decision.action() == NodeAction.KILL_SERVER
+                    && standbys.giveWay().isPresent()) {
+                ports.recordGivingWay(standbys.giveWay().get(), view.state().lastEpoch());
                 memory.recordProbes(ports.update(view, sync.probeRequest()));
             }
             boolean isMoreToDo = actions.perform(decision, view, standbys);
@@ -459,6 +463,19 @@ public final class AgentLoop implements AutoCloseable {
                 return;
             }
         }
+    }
+
+    private SyncWork syncWork(NodeView view) {
+        SyncWork work = sync.work(view, renewals.isConfirmedUnder(view.state().settings()));
+        boolean leavesDisk = work.giveWay().isEmpty()
+                && !work.isUnsettled()
+                && parts.statuses()
+                        .reportedHealth()
+                        .filter(health -> DefectiveDisk.isClearedToGiveWay(health.latencies(), view.state()))
+                        .isPresent()
+                && DefectiveDisk.shouldGiveWay(
+                        view, new ClusterView(view.state(), ownStatus.withOthers(), SeenStatus.FRESH));
+        return leavesDisk ? SyncWork.givingWay(GiveWayCause.DEFECTIVE_DISK) : work;
     }
 
     private NodeView view(ClusterState state, ServerObservation observation) {

@@ -1,12 +1,14 @@
 package io.quorate.agent.core.loop;
 
 import io.quorate.agent.core.decision.Cascade;
+import io.quorate.agent.core.decision.GivingWay;
 import io.quorate.agent.core.decision.LoginRules;
 import io.quorate.agent.core.decision.NodeDecision;
 import io.quorate.agent.core.decision.sync.SyncStep;
 import io.quorate.agent.core.decision.sync.SyncWork;
 import io.quorate.agent.core.events.Note;
 import io.quorate.agent.core.observation.ElectionPromise;
+import io.quorate.agent.core.observation.GiveWayCause;
 import io.quorate.agent.core.observation.NodeView;
 import io.quorate.agent.core.observation.SeenStatus;
 import io.quorate.agent.core.observation.ServerObservation;
@@ -242,6 +244,7 @@ final class NodeActions {
                 reason,
                 ReasonFields.NONE
                         .with(Flag.OPERATION_FAILED, memory.failure().isPresent())
+                        .with(Flag.DEGRADED, GivingWay.isFor(view, GiveWayCause.DEFECTIVE_DISK))
                         .in(view.state()));
         wake.onCompletion(parts.proposals().propose(command, RELEASE), outcome -> {
             LOG.atInfo()

@@ -1,8 +1,8 @@
 package io.quorate.agent.core.loop;
 
 import io.quorate.agent.core.decision.PortEvidence;
-import io.quorate.agent.core.decision.UnreachablePrimary;
 import io.quorate.agent.core.observation.ClusterView;
+import io.quorate.agent.core.observation.GiveWayCause;
 import io.quorate.agent.core.observation.NodeRole;
 import io.quorate.agent.core.observation.NodeStatus;
 import io.quorate.agent.core.observation.NodeView;
@@ -51,8 +51,7 @@ final class PortWatch implements AutoCloseable {
 
     private final Stopwatch sinceSlow;
     private final Stopwatch blocked;
-    private final Stopwatch sinceLearned;
-    private Optional<PortReport.GaveWay> learned = Optional.empty();
+    private final GiveWayMemory gaveWay;
     private boolean wasMoving;
     private long seenRequest;
     private long clearedRequest;
@@ -62,7 +61,7 @@ final class PortWatch implements AutoCloseable {
         this.loop = loop;
         sinceSlow = new Stopwatch(parts.nanoTime());
         blocked = new Stopwatch(parts.nanoTime());
-        sinceLearned = new Stopwatch(parts.nanoTime());
+        gaveWay = new GiveWayMemory(parts.nanoTime());
     }
 
     /**
@@ -76,12 +75,7 @@ final class PortWatch implements AutoCloseable {
             return Optional.empty();
         }
         ClusterView others = new ClusterView(view.state(), view.others(), SeenStatus.FRESH);
-        for (SeenStatus seen : view.others().values()) {
-            seen.status()
-                    .ports()
-                    .flatMap(PortReport::gaveWay)
-                    .ifPresent(last -> recordGivingWay(last.epoch(), last.age().plus(seen.age())));
-        }
+        view.others().values().forEach(gaveWay::learn);
         selectPorts(others);
         startProbes(others);
         boolean isStreaming =
@@ -94,24 +88,16 @@ final class PortWatch implements AutoCloseable {
                 blocked.elapsed().compareTo(STREAM_SURVIVAL) >= 0,
                 request,
                 clearedRequest,
-                learned.map(last ->
-                                new PortReport.GaveWay(last.epoch(), last.age().plus(sinceLearned.elapsed())))
-                        .filter(last -> last.age().compareTo(UnreachablePrimary.MIN_INTERVAL) < 0)));
+                gaveWay.last(GiveWayCause.BLOCKED_PORT),
+                gaveWay.last(GiveWayCause.DEFECTIVE_DISK)));
     }
 
     boolean isAnyFailing() {
         return ports.values().stream().anyMatch(PortHistory::isFailing);
     }
 
-    /** Records that the primary of the epoch has given way, unless that or a later case is already known. */
-    void recordGivingWay(Epoch epoch, Duration age) {
-        if (learned.filter(last -> last.epoch().compareTo(epoch) >= 0
-                                && sinceLearned.elapsed().compareTo(UnreachablePrimary.MIN_INTERVAL) < 0)
-                        .isEmpty()
-                && age.compareTo(UnreachablePrimary.MIN_INTERVAL) < 0) {
-            learned = Optional.of(new PortReport.GaveWay(epoch, age));
-            sinceLearned.restart();
-        }
+    void recordGivingWay(GiveWayCause cause, Epoch epoch) {
+        gaveWay.record(cause, epoch, Duration.ZERO);
     }
 
     private boolean answersLocally(ServerProcess process) {

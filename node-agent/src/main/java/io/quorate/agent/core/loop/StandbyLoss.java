@@ -1,8 +1,9 @@
 package io.quorate.agent.core.loop;
 
+import io.quorate.agent.core.decision.GivingWay;
 import io.quorate.agent.core.decision.UnreachablePrimary;
-import io.quorate.agent.core.decision.sync.SyncStep;
 import io.quorate.agent.core.decision.sync.SyncWork;
+import io.quorate.agent.core.observation.GiveWayCause;
 import io.quorate.agent.core.observation.NodeView;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
@@ -50,11 +51,12 @@ final class StandbyLoss {
     Optional<SyncWork> intercept(NodeView view, Set<NodeId> desired) {
         Set<NodeId> recorded = recorded(view.state());
         boolean isDropping = request != 0 && recorded.containsAll(desired) && !desired.containsAll(recorded);
-        if (UnreachablePrimary.isGivingWay(view) || (isDropping && UnreachablePrimary.shouldGiveWay(view))) {
-            return Optional.of(new SyncWork(new SyncStep.Keep(), false, false, true));
+        Optional<GiveWayCause> begun = GivingWay.cause(view);
+        if (begun.isPresent() || !isDropping) {
+            return begun.map(SyncWork::givingWay);
         }
-        if (!isDropping) {
-            return Optional.empty();
+        if (UnreachablePrimary.shouldGiveWay(view)) {
+            return Optional.of(SyncWork.givingWay(GiveWayCause.BLOCKED_PORT));
         }
         waiting.track(true);
         return waiting.elapsed().compareTo(MAX_WAIT) < 0 && UnreachablePrimary.awaitsProbes(view, request)

@@ -24,10 +24,18 @@ public final class LatencyMeter {
     /** No distance between two voters explains a longer round trip. */
     private static final long MAX_DISTANCE_MS = 400;
 
+    private static final long VERY_SLOW_MS = 500;
+    /** One or two slow attempts can be a frozen file system or a disk that hung for a while. */
+    private static final int MIN_VERY_SLOW_ATTEMPTS = 3;
+
+    private static final long STILL_COMPLETING_NANOS = Duration.ofSeconds(10).toNanos();
+
     private final long maxBaselineMs;
     private final Deque<Attempt> attempts = new ArrayDeque<>();
     private OptionalLong begunAt = OptionalLong.empty();
     private long baselineMs;
+    private int verySlowAttempts;
+    private long verySlowSince;
 
     private record Attempt(long begin, long end, long millis) {}
 
@@ -46,6 +54,8 @@ public final class LatencyMeter {
     }
 
     public synchronized void begin(long nanos) {
+        boolean hasPaused = attempts.isEmpty() || nanos - attempts.getLast().end() >= STILL_COMPLETING_NANOS;
+        verySlowAttempts = hasPaused ? 0 : verySlowAttempts;
         begunAt = OptionalLong.of(nanos);
     }
 
@@ -55,6 +65,8 @@ public final class LatencyMeter {
             long millis = Math.max(Duration.ofNanos(nanos - begin).toMillis(), succeeded ? 0 : baselineMs + FAILURE_MS);
             baselineMs = Math.min(baselineMs, millis);
             attempts.add(new Attempt(begin, nanos, millis));
+            verySlowSince = verySlowAttempts == 0 ? begin : verySlowSince;
+            verySlowAttempts = succeeded && millis >= VERY_SLOW_MS ? verySlowAttempts + 1 : 0;
         });
         begunAt = OptionalLong.empty();
         expire(nanos);
@@ -64,6 +76,14 @@ public final class LatencyMeter {
         attempts.clear();
         begunAt = OptionalLong.empty();
         baselineMs = maxBaselineMs;
+    }
+
+    /** Returns true if all attempts of at least 20 s have completed, each after half a second or more, and the last one is recent. */
+    public synchronized boolean completesSlowly(long nanos) {
+        return !attempts.isEmpty()
+                && verySlowAttempts >= MIN_VERY_SLOW_ATTEMPTS
+                && attempts.getLast().end() - verySlowSince >= SampleWindow.LENGTH.toNanos()
+                && nanos - attempts.getLast().end() < STILL_COMPLETING_NANOS;
     }
 
     /** Returns the summary, or empty without a recent attempt. An attempt counts in every period that it touches. */

@@ -17,6 +17,7 @@ import java.util.Set;
  * @param request an arbitrary number with which a primary asks for immediate probes; 0 if it does not
  * @param clearedRequest the latest request after which a probe of the primary did not fail
  * @param gaveWay the last time that an unreachable primary gave way, if that was recent
+ * @param gaveWayForDisk the same for a primary with a defective disk
  */
 public record PortReport(
         Set<NodeId> reachable,
@@ -25,7 +26,8 @@ public record PortReport(
         boolean streamsWhileBlocked,
         long request,
         long clearedRequest,
-        Optional<GaveWay> gaveWay) {
+        Optional<GaveWay> gaveWay,
+        Optional<GaveWay> gaveWayForDisk) {
     public PortReport {
         reachable = Set.copyOf(reachable);
         unreachable = Set.copyOf(unreachable);
@@ -33,7 +35,15 @@ public record PortReport(
 
     /** Returns the values whose change other nodes are waiting for. */
     List<Object> urgentValues() {
-        return List.of(unreachable, request, clearedRequest, gaveWay.map(GaveWay::epoch));
+        return List.of(
+                unreachable, request, clearedRequest, gaveWay.map(GaveWay::epoch), gaveWayForDisk.map(GaveWay::epoch));
+    }
+
+    public Optional<GaveWay> gaveWay(GiveWayCause cause) {
+        return switch (cause) {
+            case BLOCKED_PORT -> gaveWay;
+            case DEFECTIVE_DISK -> gaveWayForDisk;
+        };
     }
 
     /** States that the primary of an epoch gave way. All voters repeat it, so it outlasts the restart of an agent. */

@@ -1,12 +1,15 @@
 package io.quorate.agent.feature.health;
 
+import io.quorate.agent.core.decision.Degradation;
 import io.quorate.agent.core.decision.PortEvidence;
+import io.quorate.agent.core.decision.operator.DefectiveDisk;
 import io.quorate.agent.core.decision.operator.DegradedSwitchover;
 import io.quorate.agent.core.decision.operator.DiskSwitchover;
 import io.quorate.agent.core.decision.operator.Failback;
 import io.quorate.agent.core.events.Journal;
 import io.quorate.agent.core.events.Note;
 import io.quorate.agent.core.observation.ClusterView;
+import io.quorate.agent.core.observation.Workload;
 import io.quorate.agent.postgres.monitor.ServerHealth;
 import io.quorate.common.EventCode;
 import io.quorate.common.LegacyText;
@@ -24,8 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Requests a switchover when only the primary is out of disk space or degraded, or a failback is due. The preconditions
- * are those of an operator's request. This task runs apart from the health checks, which a slow disk delays.
+ * Requests a switchover when only the primary is out of disk space or has a bad link, or a failback is due. The
+ * preconditions are those of an operator's request. It also tells the control loop when a defective disk may cause a failover.
+ * This task runs apart from the health checks, which a slow disk delays.
  */
 public final class AutomaticSwitchovers {
     private static final Logger LOG = LoggerFactory.getLogger(AutomaticSwitchovers.class);
@@ -38,6 +42,7 @@ public final class AutomaticSwitchovers {
 
     private static final Duration BETWEEN_SWITCHOVERS = Duration.ofMinutes(1);
     private static final Duration BETWEEN_FAILBACKS = Duration.ofHours(1);
+    private static final Duration WORKLOAD_VALID = Duration.ofSeconds(8);
     private static final Duration PROPOSAL = Duration.ofSeconds(5);
 
     private final NodeId self;
@@ -60,15 +65,20 @@ public final class AutomaticSwitchovers {
     private final AutomaticSwitchover degraded = new AutomaticSwitchover(
             EventCode.DEGRADED_SWITCHOVER,
             " (degraded)",
-            "the primary is degraded",
+            "the primary's network is degraded",
             BEFORE_SWITCHOVER,
             ReasonFields.NONE.with(ReasonFields.Flag.DEGRADED));
     private final Optional<SwitchoverLimits> limits;
+    private final Optional<WorkloadProbe> probe;
     private volatile Optional<String> obstacle = Optional.empty();
+    private volatile Sampled sampled = new Sampled(Workload.UNKNOWN, System.nanoTime());
+
+    private record Sampled(Workload workload, long nanos) {}
 
     public AutomaticSwitchovers(
             NodeId self,
             Optional<ServerHealth> server,
+            HealthMonitor monitor,
             Supplier<ClusterView> views,
             Proposals proposals,
             Journal journal) {
@@ -77,12 +87,19 @@ public final class AutomaticSwitchovers {
         this.proposals = proposals;
         this.journal = journal;
         this.limits = server.map(
-                health -> new SwitchoverLimits(self, health.files().data(), health::diskBytes, System.nanoTime()));
+                health -> new SwitchoverLimits(self, health.files().data(), health::mayHaveSlots, System.nanoTime()));
+        this.probe = monitor.workloadProbe();
     }
 
     /** Returns why this degraded primary does not hand over. May be called from any thread. */
     public Optional<String> obstacle() {
         return obstacle;
+    }
+
+    /** Returns the latest workload, or an unknown one while this task hangs on a volume. May be called from any thread. */
+    public Workload workload() {
+        Sampled latest = sampled;
+        return System.nanoTime() - latest.nanos() < WORKLOAD_VALID.toNanos() ? latest.workload() : Workload.UNKNOWN;
     }
 
     /** Returns true unless this node is the primary, which must notice a reason without delay. */
@@ -92,19 +109,37 @@ public final class AutomaticSwitchovers {
         long now = System.nanoTime();
         limits.ifPresent(own -> own.observe(view, now));
         Optional<NodeId> healthier = DegradedSwitchover.target(view, self);
-        obstacle = healthier
+        Optional<String> held = healthier
                 .flatMap(to -> limits)
-                .flatMap(own -> own.obstacle(view.state(), now, System.currentTimeMillis()));
+                .flatMap(own -> own.switchoverObstacle(view.state(), now, System.currentTimeMillis()));
         degraded.requestIfDue(
                 view.state(),
-                healthier.filter(to -> obstacle.isEmpty()),
+                healthier.filter(to -> held.isEmpty()),
                 PortEvidence.isPrimaryUnreachable(view) ? Duration.ZERO : BEFORE_SWITCHOVER,
                 DegradedSwitchover.isReasonOngoing(view, self));
         failback.requestIfDue(
                 view.state(),
                 Failback.target(view, self),
                 view.state().settings().sites().failbackAfter());
+        Optional<String> diskObstacle = sampleWorkload(view);
+        obstacle = held.or(() -> diskObstacle);
         return !view.holder().equals(Optional.of(self));
+    }
+
+    /** Publishes the workload. Returns why this primary stays on its slow disk, in words that agents of all versions show. */
+    private Optional<String> sampleWorkload(ClusterView view) {
+        long now = System.nanoTime();
+        boolean isPrimary = view.holder().equals(Optional.of(self));
+        Workload workload = probe.map(own -> own.sample(isPrimary)).orElse(Workload.UNKNOWN);
+        if (!isPrimary || !DegradedSwitchover.has(view, self, Degradation.Resource.WAL_DISK)) {
+            sampled = new Sampled(workload, now);
+            return Optional.empty();
+        }
+        Optional<String> reason = DefectiveDisk.obstacle(view, self)
+                .or(() -> limits.orElseThrow().failoverObstacle(view, now, System.currentTimeMillis()));
+        sampled = new Sampled(
+                reason.isEmpty() ? workload.allowingToGiveWayIn(view.state().lastEpoch()) : workload, now);
+        return reason;
     }
 
     /** A reason for which the primary requests a switchover by itself. */

@@ -52,6 +52,10 @@ final class FlushProbe implements AutoCloseable {
         return meter.read(System.nanoTime());
     }
 
+    boolean completesSlowly() {
+        return meter.completesSlowly(System.nanoTime());
+    }
+
     @Override
     public void close() {
         task.stopAfterCurrentRun();

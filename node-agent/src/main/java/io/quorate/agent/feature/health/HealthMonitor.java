@@ -4,6 +4,7 @@ import io.quorate.agent.core.observation.ClusterView;
 import io.quorate.agent.core.observation.HealthCondition;
 import io.quorate.agent.core.observation.HealthIssue;
 import io.quorate.agent.core.observation.Latencies;
+import io.quorate.agent.core.observation.Workload;
 import io.quorate.agent.os.Scheduler;
 import io.quorate.agent.os.Task;
 import io.quorate.agent.os.TaskRunner;
@@ -47,8 +48,14 @@ public final class HealthMonitor implements AutoCloseable {
     }
 
     /** Returns the times of this node's flushes. May be called from any thread, and never blocks. */
-    public Latencies latencies(Optional<String> obstacle) {
-        return new Latencies(walDisk.flatMap(FlushProbe::latency), raftDisk.latency(), Map.of(), obstacle);
+    public Latencies latencies(Optional<String> obstacle, Workload workload) {
+        return new Latencies(walDisk.flatMap(FlushProbe::latency), raftDisk.latency(), Map.of(), obstacle, workload);
+    }
+
+    /** Returns a probe for the work of the server's disks and network, or empty on a witness. */
+    Optional<WorkloadProbe> workloadProbe() {
+        return server.flatMap(health ->
+                walDisk.map(flushes -> new WorkloadProbe(health.files().data(), flushes)));
     }
 
     public void start(Scheduler scheduler) {

@@ -1,5 +1,6 @@
 package io.quorate.agent.network.peer;
 
+import io.quorate.agent.core.observation.DiskWork;
 import io.quorate.agent.core.observation.Fitness;
 import io.quorate.agent.core.observation.HealthCondition;
 import io.quorate.agent.core.observation.HealthIssue;
@@ -8,9 +9,13 @@ import io.quorate.agent.core.observation.Latencies;
 import io.quorate.agent.core.observation.Latency;
 import io.quorate.agent.core.observation.MissingData;
 import io.quorate.agent.core.observation.RelationPath;
+import io.quorate.agent.core.observation.Workload;
 import io.quorate.common.Remark;
+import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.proto.v1.DiskVerdict;
+import io.quorate.proto.v1.DiskWorkFigures;
 import io.quorate.proto.v1.HealthEffect;
 import io.quorate.proto.v1.HealthFigures;
 import io.quorate.proto.v1.HealthFinding;
@@ -49,10 +54,27 @@ final class HealthReportCodec {
         latencies.raftDisk().ifPresent(disk -> message.setRaftDisk(encode(disk)));
         latencies.links().forEach((node, link) -> message.putLinks(node.name(), encode(link)));
         latencies.obstacle().ifPresent(message::setSwitchoverObstacle);
+        latencies.workload().disks().ifPresent(work -> message.setDiskWork(encode(work)));
+        latencies.workload().networkBytesPerSecond().ifPresent(message::setNetworkBytesPerSecond);
+        latencies.workload().mayGiveWayIn().map(Epoch::number).ifPresent(message::setMayGiveWayEpoch);
         if (!report.fitness().equals(Fitness.UNKNOWN)) {
             message.setFitness(FitnessCodec.encode(report.fitness()));
         }
         return message.build();
+    }
+
+    private static DiskWorkFigures encode(DiskWork work) {
+        DiskVerdict verdict = switch (work.verdict()) {
+            case SATURATED -> DiskVerdict.DISK_VERDICT_SATURATED;
+            case THROTTLED -> DiskVerdict.DISK_VERDICT_THROTTLED;
+            case DEFECTIVE -> DiskVerdict.DISK_VERDICT_DEFECTIVE;
+            case INCONCLUSIVE -> DiskVerdict.DISK_VERDICT_UNSPECIFIED;
+        };
+        return DiskWorkFigures.newBuilder()
+                .setVerdict(verdict)
+                .setOperationsPerSecond(work.operationsPerSecond())
+                .setBytesPerSecond(work.bytesPerSecond())
+                .build();
     }
 
     private static LatencyFigures encode(Latency latency) {
@@ -106,7 +128,25 @@ final class HealthReportCodec {
                 message.hasRaftDisk() ? Optional.of(latency(message.getRaftDisk())) : Optional.empty(),
                 message.getLinksMap().entrySet().stream()
                         .collect(Collectors.toMap(link -> new NodeId(link.getKey()), link -> latency(link.getValue()))),
-                message.hasSwitchoverObstacle() ? Optional.of(message.getSwitchoverObstacle()) : Optional.empty());
+                message.hasSwitchoverObstacle() ? Optional.of(message.getSwitchoverObstacle()) : Optional.empty(),
+                new Workload(
+                        message.hasDiskWork() ? Optional.of(work(message.getDiskWork())) : Optional.empty(),
+                        message.hasNetworkBytesPerSecond()
+                                ? Optional.of(message.getNetworkBytesPerSecond())
+                                : Optional.empty(),
+                        Optional.of(message.getMayGiveWayEpoch())
+                                .filter(number -> number > 0)
+                                .map(Epoch::new)));
+    }
+
+    private static DiskWork work(DiskWorkFigures message) {
+        DiskWork.Verdict verdict = switch (message.getVerdict()) {
+            case DISK_VERDICT_SATURATED -> DiskWork.Verdict.SATURATED;
+            case DISK_VERDICT_THROTTLED -> DiskWork.Verdict.THROTTLED;
+            case DISK_VERDICT_DEFECTIVE -> DiskWork.Verdict.DEFECTIVE;
+            case DISK_VERDICT_UNSPECIFIED, UNRECOGNIZED -> DiskWork.Verdict.INCONCLUSIVE;
+        };
+        return new DiskWork(verdict, message.getOperationsPerSecond(), message.getBytesPerSecond());
     }
 
     private static Latency latency(LatencyFigures message) {

@@ -86,6 +86,9 @@ public final class NodeStatusCodec {
         report.gaveWay()
                 .ifPresent(last -> message.setGaveWayEpoch(last.epoch().number())
                         .setGaveWayAgeMs(last.age().toMillis()));
+        report.gaveWayForDisk()
+                .ifPresent(last -> message.setDefectiveDiskEpoch(last.epoch().number())
+                        .setDefectiveDiskAgeMs(last.age().toMillis()));
         return message.build();
     }
 
@@ -97,9 +100,13 @@ public final class NodeStatusCodec {
                 message.getStreamsWhileBlocked(),
                 message.getRequest(),
                 message.getClearedRequest(),
-                knownEpoch("gave_way_epoch", message.getGaveWayEpoch())
-                        .map(epoch -> new PortReport.GaveWay(
-                                epoch, Duration.ofMillis(Math.max(0, message.getGaveWayAgeMs())))));
+                gaveWay("gave_way_epoch", message.getGaveWayEpoch(), message.getGaveWayAgeMs()),
+                gaveWay("defective_disk_epoch", message.getDefectiveDiskEpoch(), message.getDefectiveDiskAgeMs()));
+    }
+
+    private static Optional<PortReport.GaveWay> gaveWay(String field, long number, long ageMs) throws CodecException {
+        return knownEpoch(field, number)
+                .map(epoch -> new PortReport.GaveWay(epoch, Duration.ofMillis(Math.max(0, ageMs))));
     }
 
     private static Set<NodeId> nodes(String field, List<String> names) throws CodecException {

@@ -17,7 +17,7 @@ public final class UnloggedFiles {
     public static Optional<String> obstacle(Path data) {
         try {
             return hasInitFork(data.resolve("base"), 2) || hasInitFork(data.resolve("pg_tblspc"), TABLESPACE_DEPTH)
-                    ? Optional.of("the switchover would empty the unlogged tables")
+                    ? Optional.of("a change of the primary would empty the unlogged tables")
                     : Optional.empty();
         } catch (IOException | DirectoryIteratorException e) {
             return Optional.of("it is unknown whether there are unlogged tables: " + e);

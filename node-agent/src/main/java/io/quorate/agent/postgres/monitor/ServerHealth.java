@@ -7,7 +7,6 @@ import io.quorate.agent.core.observation.HealthIssue;
 import io.quorate.agent.core.observation.HealthReport;
 import io.quorate.agent.core.observation.MissingData;
 import io.quorate.agent.os.LockFile;
-import io.quorate.agent.os.ProcessWork;
 import io.quorate.agent.os.Task;
 import io.quorate.agent.os.TaskRunner;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -17,6 +16,7 @@ import io.quorate.agent.postgres.fitness.FitnessCheck;
 import io.quorate.agent.postgres.health.HealthProbe;
 import io.quorate.agent.postgres.health.KnownDamage;
 import io.quorate.agent.postgres.health.LoginCheck;
+import io.quorate.agent.postgres.slots.ConsumerSlots;
 import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -193,11 +193,14 @@ public final class ServerHealth implements AutoCloseable {
                 .map(file -> file.lines().get(0) + " " + file.lines().get(2));
     }
 
-    /** Returns how many bytes the server has transferred from and to its disks. May be called from any thread. */
-    public long diskBytes() {
-        return context.processes().all().stream()
-                .mapToLong(ProcessWork::diskBytesOf)
-                .sum();
+    /** Returns false only if the server is known to have no slots other than those of the nodes. */
+    public boolean mayHaveSlots() {
+        try {
+            return ConsumerSlots.hasSlots(context);
+        } catch (IOException e) {
+            LOG.atDebug().setCause(e).log("could not list the replication slots");
+            return true;
+        }
     }
 
     public ServerFiles files() {

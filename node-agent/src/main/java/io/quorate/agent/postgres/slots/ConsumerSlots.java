@@ -74,7 +74,8 @@ public final class ConsumerSlots {
                 .toList();
     }
 
-    private static boolean hasSlots(ServerContext context) throws IOException {
+    /** Returns true if the data directory has slots other than those of the nodes. This needs no session. */
+    public static boolean hasSlots(ServerContext context) throws IOException {
         try {
             return !new SlotFiles(context.files().data(), context.writer())
                     .userSlots()

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.quorate.agent.core.observation.Remarks;
+import io.quorate.agent.core.observation.ServerVersion;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.Schedule;
 import io.quorate.consensus.model.ScheduledOperations;

@@ -111,6 +111,10 @@ final class FactSpace {
             visitShutdown(Fact.HISTORY_REJECTED, renewals, visitor);
             if (standing.isMine()) {
                 visitShutdown(server == Server.PRIMARY ? Fact.UNREACHABLE : Fact.GIVING_WAY, renewals, visitor);
+                FactSet defective = FactSet.of(Fact.DISK_DEFECTIVE).with(Fact.GIVING_WAY, server != Server.PRIMARY);
+                if (server != Server.SLOW_PRIMARY) {
+                    visitShutdown(defective, renewals, visitor);
+                }
             }
             visitEager(visitor);
             visitCrashed(renewals, visitor);
@@ -261,7 +265,11 @@ final class FactSpace {
 
         /** Visits a cluster whose primary has a reason to stop. */
         private void visitShutdown(Fact cause, List<Renewal> renewals, Consumer<NodeFacts> visitor) {
-            FactSet asked = FactSet.of(cause, Fact.FENCE_STANDS).with(Fact.PAUSED, standing == Standing.MINE_PAUSED);
+            visitShutdown(FactSet.of(cause), renewals, visitor);
+        }
+
+        private void visitShutdown(FactSet cause, List<Renewal> renewals, Consumer<NodeFacts> visitor) {
+            FactSet asked = cause.with(Fact.FENCE_STANDS, true).with(Fact.PAUSED, standing == Standing.MINE_PAUSED);
             for (FactSet facts : List.of(asked, asked.with(Fact.PROMOTION_RECORDED, standing.isMine()))) {
                 renewals.forEach(renewal -> visitor.accept(with(renewal, Receiver.CUT, Lineage.NOT_TOLD, facts)));
             }

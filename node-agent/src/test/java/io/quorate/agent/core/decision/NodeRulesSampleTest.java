@@ -17,6 +17,7 @@ class NodeRulesSampleTest extends NodeRulesExhaustiveTest {
     private static final List<Fact> RARE = List.of(
             Fact.UNHEARD,
             Fact.UNREACHABLE,
+            Fact.DISK_DEFECTIVE,
             Fact.RESTART_PREFERRED,
             Fact.LAST_STANDBY,
             Fact.RECENT_FAILOVER,

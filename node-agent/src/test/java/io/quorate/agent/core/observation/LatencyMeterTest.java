@@ -34,6 +34,26 @@ class LatencyMeterTest {
         assertThat(disk.read(13_000 * MS).orElseThrow().sustainedMs()).isEqualTo(13_000);
     }
 
+    @Test
+    void attempts_complete_slowly_only_after_twenty_seconds_without_a_fast_one() {
+        repeat(13, 1000);
+        assertThat(meter.completesSlowly(now)).isFalse();
+        repeat(1, 1000);
+        assertThat(meter.completesSlowly(now)).isTrue();
+        repeat(1, 499);
+        repeat(13, 1000);
+        assertThat(meter.completesSlowly(now)).isFalse();
+    }
+
+    @Test
+    void attempts_that_hang_do_not_complete_slowly() {
+        repeat(2, 30_000);
+        assertThat(meter.completesSlowly(now)).isFalse();
+        repeat(1, 1000);
+        meter.begin(now);
+        assertThat(meter.completesSlowly(now + 10_000 * MS)).isFalse();
+    }
+
     private Latency repeat(int count, long millis) {
         for (int i = 0; i < count; i++) {
             now += 500 * MS;

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.agent.core.decision.operator.TestCluster;
 import io.quorate.agent.core.observation.ClusterView;
 import io.quorate.agent.core.observation.SeenStatus;
-import io.quorate.agent.network.peer.StatusBuilder;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.ReasonFields;
@@ -14,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -28,13 +28,13 @@ class SwitchoverLimitsTest {
     Path data;
 
     private SwitchoverLimits limits;
-    private long diskBytes;
+    private boolean hasSlots;
 
     @BeforeEach
     void createDataDirectory() throws IOException {
         Files.createDirectories(data.resolve("base/5"));
         Files.createDirectories(data.resolve("pg_tblspc/16384/PG_15_1/5"));
-        limits = new SwitchoverLimits(TestCluster.A, data, () -> diskBytes, 0);
+        limits = new SwitchoverLimits(TestCluster.A, data, () -> hasSlots, 0);
     }
 
     @ParameterizedTest
@@ -68,25 +68,17 @@ class SwitchoverLimitsTest {
     }
 
     @Test
-    void a_bulk_load_prevents_the_switchover_until_it_has_ended() {
-        assertThat(obstacleAt(5, TestCluster.healthy().view())).isEmpty();
-        ClusterView later = TestCluster.healthy()
-                .reports(StatusBuilder.primary("node-a").position(2, 1L << 34))
-                .view();
-        assertThat(obstacleAt(10, later)).contains("write load");
-        assertThat(obstacleAt(41, later)).isEmpty();
-    }
-
-    @Test
-    void a_disk_that_the_server_saturates_prevents_the_switchover() {
-        assertThat(obstacleAt(1, TestCluster.healthy().view())).isEmpty();
-        diskBytes = 100 << 20;
-        assertThat(obstacleAt(2, TestCluster.healthy().view())).contains("disk traffic");
+    void slots_that_have_not_been_examined_prevent_the_failover() {
+        hasSlots = true;
+        assertThat(limits.failoverObstacle(TestCluster.healthy().view(), 1, 0))
+                .contains("it is unknown whether there are logical slots");
     }
 
     private String obstacleAt(long seconds, ClusterView view) {
         limits.observe(view, TimeUnit.SECONDS.toNanos(seconds));
-        return limits.obstacle(view.state(), TimeUnit.SECONDS.toNanos(seconds), 0)
-                .orElse("");
+        Optional<String> obstacle = limits.switchoverObstacle(view.state(), TimeUnit.SECONDS.toNanos(seconds), 0);
+        assertThat(limits.failoverObstacle(view, TimeUnit.SECONDS.toNanos(seconds), 0))
+                .isEqualTo(obstacle);
+        return obstacle.orElse("");
     }
 }

@@ -2,6 +2,7 @@ package io.quorate.agent.network.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.core.observation.DiskWork;
 import io.quorate.agent.core.observation.HealthCondition;
 import io.quorate.agent.core.observation.HealthReport;
 import io.quorate.agent.core.observation.Latencies;
@@ -9,7 +10,9 @@ import io.quorate.agent.core.observation.Latency;
 import io.quorate.agent.core.observation.MissingData;
 import io.quorate.agent.core.observation.NodeStatus;
 import io.quorate.agent.core.observation.RelationPath;
+import io.quorate.agent.core.observation.Workload;
 import io.quorate.consensus.codec.CodecException;
+import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.HealthFigures;
@@ -54,6 +57,19 @@ class HealthReportCodecTest {
         message.getWalDiskBuilder().clearRecentMs();
         assertThat(HealthReportCodec.decode(message.build()).latencies().walDisk())
                 .contains(new Latency(900, 800, 900, 0, 50));
+    }
+
+    @Test
+    void the_workload_round_trips() {
+        for (DiskWork.Verdict verdict : DiskWork.Verdict.values()) {
+            Workload workload = new Workload(
+                    Optional.of(new DiskWork(verdict, 3, 9000)), Optional.of(0L), Optional.of(new Epoch(4)));
+            HealthReport report = REPORT.withLatencies(
+                    new Latencies(Optional.empty(), Optional.empty(), Map.of(), Optional.empty(), workload));
+
+            assertThat(HealthReportCodec.decode(HealthReportCodec.encode(report)))
+                    .isEqualTo(report);
+        }
     }
 
     @Test

@@ -205,7 +205,9 @@ final class NodeStatusCodecTest {
                 .setRequest(-3)
                 .setClearedRequest(5)
                 .setGaveWayEpoch(6)
-                .setGaveWayAgeMs(70);
+                .setGaveWayAgeMs(70)
+                .setDefectiveDiskEpoch(4)
+                .setDefectiveDiskAgeMs(90);
 
         assertThat(NodeStatusCodec.encode(NodeStatusCodec.decode(message.build())))
                 .isEqualTo(message.build());

@@ -12,6 +12,7 @@ import io.quorate.agent.core.observation.LogFormats;
 import io.quorate.agent.core.observation.NodeRole;
 import io.quorate.agent.core.observation.NodeState;
 import io.quorate.agent.core.observation.NodeStatus;
+import io.quorate.agent.core.observation.PortReport;
 import io.quorate.agent.core.observation.Remarks;
 import io.quorate.common.LegacyText;
 import io.quorate.common.Operation;
@@ -66,6 +67,8 @@ public final class StatusBuilder {
     private Optional<WalPosition> archived = Optional.empty();
     private LogFormats formats = new LogFormats(ClusterState.FORMAT_VERSION, ClusterState.FORMAT_VERSION);
     private boolean setsSenderTimeout = true;
+    private Optional<PortReport> ports = Optional.empty();
+    private String postgresVersion = "15.13";
     private Remarks remarks = Remarks.NONE;
 
     private StatusBuilder(String node, NodeRole role, NodeState state, Optional<NodeId> upstream) {
@@ -311,7 +314,7 @@ public final class StatusBuilder {
                 leaseReport,
                 operation,
                 "0.1.0",
-                "15.13",
+                postgresVersion,
                 httpUrl,
                 acceptsTls,
                 archived,
@@ -319,7 +322,17 @@ public final class StatusBuilder {
                 setsSenderTimeout,
                 acknowledged,
                 remarks,
-                Optional.empty());
+                ports);
+    }
+
+    public StatusBuilder ports(PortReport report) {
+        ports = Optional.of(report);
+        return this;
+    }
+
+    public StatusBuilder postgresVersion(String version) {
+        postgresVersion = version;
+        return this;
     }
 
     public StatusBuilder acknowledged(WalPosition position) {

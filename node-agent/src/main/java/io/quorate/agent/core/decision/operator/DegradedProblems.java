@@ -3,6 +3,7 @@ package io.quorate.agent.core.decision.operator;
 import io.quorate.agent.core.decision.Degradation;
 import io.quorate.agent.core.decision.sync.SiteSelection;
 import io.quorate.agent.core.observation.ClusterView;
+import io.quorate.agent.core.observation.Workload;
 import io.quorate.common.Hint;
 import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.ClusterSettings;
@@ -27,25 +28,60 @@ final class DegradedProblems {
         if (found.isEmpty()) {
             return Optional.empty();
         }
+        Workload workload = view.latencies(node).workload();
         Finding finding = Finding.of(
                 node,
                 ProblemCode.NODE_DEGRADED,
                 "the node is degraded: "
-                        + found.stream().map(Degradation::describe).collect(Collectors.joining("; ")));
+                        + found.stream()
+                                .map(each -> each.describe() + work(each, workload))
+                                .collect(Collectors.joining("; ")));
         return Optional.of(finding.preferring(view.primary()
                 .filter(primary -> found.stream().anyMatch(Degradation::delaysCommits))
-                .flatMap(primary ->
-                        primary.equals(node) ? Optional.of(forPrimary(view, node)) : forStandby(view, primary, node))));
+                .flatMap(primary -> primary.equals(node)
+                        ? Optional.of(forPrimary(view, node, found))
+                        : forStandby(view, primary, node))));
     }
 
-    private static Hint forPrimary(ClusterView view, NodeId primary) {
+    private static String work(Degradation found, Workload workload) {
+        boolean isSaturated = found.isSaturated(workload);
+        Optional<String> figures = switch (found.resource()) {
+            case WAL_DISK ->
+                workload.disks()
+                        .map(work -> (isSaturated ? "its disks are saturated with " : "its disks complete only ")
+                                + work.describe());
+            case RAFT_DISK -> Optional.empty();
+            case NETWORK ->
+                workload.networkBytesPerSecond()
+                        .filter(bytes -> isSaturated)
+                        .map(bytes -> "its link may be saturated with " + bytes / 1000 + " kB per second");
+        };
+        return figures.map(text -> " (" + text + ")").orElse("");
+    }
+
+    /** Returns what the primary does by itself. A defective disk takes precedence, because a switchover would have to flush it. */
+    private static String plan(ClusterView view, NodeId primary, List<Degradation> unexplained) {
+        boolean isDisk = unexplained.stream().anyMatch(each -> each.resource() == Degradation.Resource.WAL_DISK);
+        String action = isDisk ? "automatic failover" : "automatic switchover";
+        return (isDisk ? DefectiveDisk.obstacle(view, primary) : DegradedSwitchover.networkObstacle(view, primary))
+                .or(() -> view.latencies(primary).obstacle())
+                .map(reason -> "there is no " + action + ", because " + reason)
+                .orElse("an " + action + " follows if this persists");
+    }
+
+    private static Hint forPrimary(ClusterView view, NodeId primary, List<Degradation> found) {
         if (view.state().switchover().isPresent()) {
             return Hint.toWait("wait: a switchover is in progress");
         }
-        String plan = DegradedSwitchover.obstacle(view, primary)
-                .or(() -> view.latencies(primary).obstacle())
-                .map(reason -> "there is no automatic switchover, because " + reason)
-                .orElse("an automatic switchover follows if this persists");
+        Workload workload = view.latencies(primary).workload();
+        List<Degradation> unexplained = found.stream()
+                .filter(each -> each.delaysCommits() && !each.isSaturated(workload))
+                .toList();
+        if (unexplained.isEmpty()) {
+            return Hint.of("find the load in pg_stat_activity or on the host, and reduce it or add capacity; "
+                    + "the load of clients would follow the primary to another node");
+        }
+        String plan = plan(view, primary, unexplained);
         Optional<NodeId> to = DegradedSwitchover.successor(view, primary);
         if (to.isEmpty()) {
             return Hint.of(

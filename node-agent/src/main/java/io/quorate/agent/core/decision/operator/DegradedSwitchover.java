@@ -5,6 +5,7 @@ import io.quorate.agent.core.decision.Eligibility;
 import io.quorate.agent.core.decision.PortEvidence;
 import io.quorate.agent.core.decision.sync.SiteSelection;
 import io.quorate.agent.core.observation.ClusterView;
+import io.quorate.agent.core.observation.Workload;
 import io.quorate.common.OperationKind;
 import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.ClusterSettings;
@@ -16,9 +17,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Decides whether a degraded primary should hand over, and to which standby. This class has no side effects. */
+/** Decides whether a primary with a bad link or a blocked port should hand over, and to which standby. {@link DefectiveDisk} shares the
+ * obstacles. This class has no side effects. */
 public final class DegradedSwitchover {
-    /** The operations whose load can explain a slow primary, and which a switchover would interrupt. */
+    /** The operations whose load can explain a slow link, and which a switchover would interrupt. */
     private static final Set<OperationKind> LOADS = Set.of(
             OperationKind.BACKUP,
             OperationKind.DUMP,
@@ -33,7 +35,7 @@ public final class DegradedSwitchover {
         ClusterView view = given.toleratingGaps();
         return view.primary().equals(Optional.of(self))
                         && isNeeded(view, self)
-                        && obstacle(view, self).isEmpty()
+                        && networkObstacle(view, self).isEmpty()
                 ? successor(view, self)
                 : Optional.empty();
     }
@@ -54,7 +56,9 @@ public final class DegradedSwitchover {
     }
 
     private static Stream<Degradation> severeDelays(ClusterView view, NodeId primary) {
-        return Degradation.of(view, primary).stream().filter(each -> each.delaysCommits() && each.isSevere());
+        boolean isIdle = view.latencies(primary).workload().isNetworkIdle();
+        return Degradation.of(view, primary).stream()
+                .filter(each -> each.resource() == Degradation.Resource.NETWORK && each.isSevere() && isIdle);
     }
 
     /** Returns the best healthy standby, preferably one that leaves the primary role in its site. */
@@ -69,7 +73,24 @@ public final class DegradedSwitchover {
                 .findFirst();
     }
 
-    /** Returns why the decision is left to the operator, as far as every node can know it. */
+    /** Returns why a bad link or a blocked port is left to the operator, as far as every node can know it. */
+    static Optional<String> networkObstacle(ClusterView view, NodeId primary) {
+        boolean isRemote = successor(view, primary)
+                .filter(to -> view.state().layout().areRemote(primary, to))
+                .isPresent();
+        return obstacle(view, primary)
+                .or(() -> ClusterConditions.when(
+                        !isNeeded(view, primary),
+                        whyNotNeeded(view.latencies(primary).workload())))
+                .or(() -> ClusterConditions.when(
+                        isRemote, "the clients may be on the primary's side of the link between the sites"));
+    }
+
+    private static String whyNotNeeded(Workload workload) {
+        return workload.isNetworkIdle() ? "the delay of its commits is small" : "its own traffic may be the cause";
+    }
+
+    /** Returns why no degraded resource may move the primary, as far as every node can know it. */
     static Optional<String> obstacle(ClusterView view, NodeId primary) {
         if (!view.state().settings().degradedSwitchover()) {
             return Optional.of("degraded_switchover is off");
@@ -83,18 +104,13 @@ public final class DegradedSwitchover {
         }
         NodeId to = successor.get();
         return ClusterConditions.when(!hasFastStandbys(view, to), "too few fast synchronous standbys would remain")
-                .or(() -> ClusterConditions.when(!isNeeded(view, primary), "the delay of its commits is small"))
                 .or(() -> SlotProtection.warnings(view).stream().findFirst())
                 .or(() -> SlotProtection.obstacle(view, to))
-                .or(() -> ClusterConditions.when(
-                        !has(view, primary, Degradation.Resource.WAL_DISK)
-                                && view.state().layout().areRemote(primary, to),
-                        "the clients may be on the primary's side of the link between the sites"))
                 .or(() -> OperationConflicts.refusals(view, OperationKind.SWITCHOVER, primary, to).stream()
                         .findFirst());
     }
 
-    /** Returns the load that can explain a delay. A slow disk also makes the server look overloaded. */
+    /** Returns the load that can delay the replies of the primary without much traffic on its link. */
     public static Optional<String> load(ClusterView view, NodeId primary) {
         boolean isOverloaded = view.fresh(primary).stream()
                 .flatMap(status -> status.remarks().notes().stream())

@@ -1,5 +1,8 @@
 package io.quorate.agent.core.decision.sync;
 
+import io.quorate.agent.core.observation.GiveWayCause;
+import java.util.Optional;
+
 /**
  * The work that a primary has to do on its set of synchronous standbys.
  *
@@ -8,12 +11,16 @@ package io.quorate.agent.core.decision.sync;
  *     before anything else is done
  * @param mayAdmitClients whether enough standbys have confirmed the recovered WAL that no data visible to clients can
  *     be lost
- * @param mustGiveWay whether the primary must stop instead of dropping its standbys, because they cannot reach it
+ * @param giveWay why the primary must stop instead of changing its standbys, if it must
  */
-public record SyncWork(SyncStep step, boolean isUnsettled, boolean mayAdmitClients, boolean mustGiveWay) {
+public record SyncWork(SyncStep step, boolean isUnsettled, boolean mayAdmitClients, Optional<GiveWayCause> giveWay) {
     /** Creates the work of a node that remains the primary. */
     public SyncWork(SyncStep step, boolean isUnsettled, boolean mayAdmitClients) {
-        this(step, isUnsettled, mayAdmitClients, false);
+        this(step, isUnsettled, mayAdmitClients, Optional.empty());
+    }
+
+    public static SyncWork givingWay(GiveWayCause cause) {
+        return new SyncWork(new SyncStep.Keep(), false, false, Optional.of(cause));
     }
 
     /** The value for a node that is not the primary. */

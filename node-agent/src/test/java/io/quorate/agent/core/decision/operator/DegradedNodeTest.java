@@ -6,10 +6,14 @@ import static io.quorate.agent.core.decision.operator.TestCluster.C;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.core.observation.ClusterView;
+import io.quorate.agent.core.observation.DiskWork;
 import io.quorate.agent.core.observation.HealthReport;
 import io.quorate.agent.core.observation.Latencies;
 import io.quorate.agent.core.observation.Latency;
 import io.quorate.agent.core.observation.LatencyMeter;
+import io.quorate.agent.core.observation.PortReport;
+import io.quorate.agent.core.observation.SlotReport;
+import io.quorate.agent.core.observation.Workload;
 import io.quorate.agent.network.peer.StatusBuilder;
 import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.consensus.model.MemberKind;
@@ -19,22 +23,89 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Test;
 
 final class DegradedNodeTest {
     private static final ClusterSettings ENABLED = ClusterSettings.DEFAULT.withDegradedSwitchover(true);
 
+    private static final Workload DEFECTIVE = workload(DiskWork.Verdict.DEFECTIVE, 4, 20_000);
+
     @Test
-    void a_primary_with_a_slow_disk_is_named_and_hands_over() {
+    void a_primary_with_a_defective_disk_is_named_and_gives_way_without_a_switchover() {
         ClusterView view = disks(1000, 2, 3).view();
         assertThat(problem(view).node()).contains(A);
         assertThat(problem(view).what()).contains("WAL disk takes 1000 ms, compared with 2 ms");
         assertThat(problem(view).hint().commands()).containsExactly("clusterctl switchover --to node-b");
-        assertThat(DegradedSwitchover.target(view, A)).contains(B);
-        assertThat(DegradedSwitchover.target(view, B)).isEmpty();
+        assertThat(problem(view).remedy()).contains("an automatic failover follows");
+        assertThat(DefectiveDisk.obstacle(view, A)).isEmpty();
+        assertThat(DegradedSwitchover.target(view, A)).isEmpty();
+    }
+
+    @Test
+    void saturated_disks_are_called_so_and_no_switchover_is_advised() {
+        ClusterView view = disks(1000, 2, 3)
+                .reports(measured(A, 1000, Map.of(), workload(DiskWork.Verdict.SATURATED, 500, 0)))
+                .view();
+
+        assertThat(problem(view).what()).contains("saturated with 500 operations");
+        assertThat(problem(view).hint().commands()).isEmpty();
+        assertThat(problem(view).remedy()).doesNotContain("switchover");
+        assertThat(DefectiveDisk.obstacle(view, A)).isPresent();
+    }
+
+    @Test
+    void the_operator_decides_without_evidence_of_a_defect() {
+        Map.of(
+                        "unknown how busy",
+                        Workload.UNKNOWN,
+                        "control group",
+                        workload(DiskWork.Verdict.THROTTLED, 4, 0),
+                        "not shown a defect",
+                        workload(DiskWork.Verdict.INCONCLUSIVE, 4, 0))
+                .forEach((reason, work) ->
+                        assertManual(disks(1000, 2, 3).reports(measured(A, 1000, Map.of(), work)), reason));
+    }
+
+    @Test
+    void the_operator_decides_if_no_standby_is_fast_in_itself() {
+        assertManual(disks(4000, 600, 600), "no fast standby");
+    }
+
+    @Test
+    void a_logical_slot_prevents_the_failover_before_postgresql_17() {
+        SlotReport.Slot slot = new SlotReport.Slot("changes", "app", "pgoutput", SlotReport.Status.PROTECTED, "");
+        Optional<SlotReport> slots = Optional.of(new SlotReport(TestCluster.EPOCH, List.of(slot)));
+        Function<String, TestCluster> on = version -> {
+            TestCluster cluster = disks(1000, 2, 2);
+            for (StatusBuilder status : List.of(node(A, 1000, Map.of()), node(B, 2, Map.of()), node(C, 2, Map.of()))) {
+                cluster.reports(status.postgresVersion(version)
+                        .remarks(status.build().remarks().withSlots(slots)));
+            }
+            return cluster;
+        };
+
+        assertManual(on.apply("16.9"), "logical slot changes");
+        assertThat(DefectiveDisk.obstacle(on.apply("17.2").view(), A)).isEmpty();
+    }
+
+    @Test
+    void a_link_moves_the_primary_only_if_its_traffic_is_known_to_be_small() {
+        TestCluster cluster =
+                disks(2, 2, 2).reports(node(B, 2, Map.of(A, 400, C, 1))).reports(node(C, 2, Map.of(A, 400, B, 1)));
+        assertThat(DegradedSwitchover.target(cluster.view(), A)).contains(B);
+
+        cluster.reports(measured(A, 2, Map.of(), Workload.UNKNOWN));
+        assertManual(cluster, "its own traffic");
+
+        cluster.reports(measured(A, 2, Map.of(), workload(DiskWork.Verdict.INCONCLUSIVE, 0, 1_200_000)));
+        assertThat(DegradedSwitchover.target(cluster.view(), A)).isEmpty();
+        assertThat(problem(cluster.view()).what()).contains("saturated with 1200 kB");
+        assertThat(problem(cluster.view()).hint().commands()).isEmpty();
     }
 
     @Test
@@ -94,8 +165,6 @@ final class DegradedNodeTest {
         ClusterView repaired = linksAfter(23, second -> second < 20);
         assertThat(problem(repaired).node()).contains(A);
         assertThat(DegradedSwitchover.isReasonOngoing(repaired, A)).isFalse();
-        assertThat(DegradedSwitchover.isReasonOngoing(disks(1000, 2, 3).view(), A))
-                .isTrue();
     }
 
     @Test
@@ -145,7 +214,15 @@ final class DegradedNodeTest {
         return new Latency(millis, millis, millis, millis, latePercent);
     }
 
+    private static Workload workload(DiskWork.Verdict verdict, int operations, long networkBytes) {
+        return new Workload(
+                Optional.of(new DiskWork(verdict, operations, 8192L * operations)),
+                Optional.of(networkBytes),
+                Optional.empty());
+    }
+
     private static void assertManual(TestCluster cluster, String reason) {
+        assertThat(DefectiveDisk.obstacle(cluster.view(), A)).isPresent();
         assertThat(DegradedSwitchover.target(cluster.view(), A)).isEmpty();
         assertThat(problem(cluster.view()).remedy()).contains(reason, "clusterctl switchover");
     }
@@ -172,11 +249,17 @@ final class DegradedNodeTest {
     }
 
     private static StatusBuilder measured(NodeId node, int flushMs, Map<NodeId, Latency> links) {
+        return measured(node, flushMs, links, DEFECTIVE);
+    }
+
+    private static StatusBuilder measured(NodeId node, int flushMs, Map<NodeId, Latency> links, Workload workload) {
         HealthReport report = new HealthReport(true, List.of(), Optional.empty(), Optional.empty())
-                .withLatencies(
-                        new Latencies(Optional.of(steady(flushMs, 0)), Optional.empty(), links, Optional.empty()));
+                .withLatencies(new Latencies(
+                        Optional.of(steady(flushMs, 0)), Optional.empty(), links, Optional.empty(), workload));
         StatusBuilder status =
                 node.equals(A) ? StatusBuilder.primary(node.name()) : StatusBuilder.standby(node.name(), "node-a");
-        return status.remarks(status.build().withHealth(report).remarks());
+        return status.ports(new PortReport(
+                        Set.of(A, B, C), Set.of(), true, false, 0, 0, Optional.empty(), Optional.empty()))
+                .remarks(status.build().withHealth(report).remarks());
     }
 }
