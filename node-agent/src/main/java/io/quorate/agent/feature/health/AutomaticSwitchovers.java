@@ -65,7 +65,7 @@ public final class AutomaticSwitchovers {
     private final AutomaticSwitchover degraded = new AutomaticSwitchover(
             EventCode.DEGRADED_SWITCHOVER,
             " (degraded)",
-            "the primary's network is degraded",
+            "the primary's network is degraded or its port is blocked",
             BEFORE_SWITCHOVER,
             ReasonFields.NONE.with(ReasonFields.Flag.DEGRADED));
     private final Optional<SwitchoverLimits> limits;
