@@ -241,6 +241,7 @@ ensure() {
             iproute2) have ip || missing+=(iproute2) packages+=(iproute2) ;;
             gcc) { have gcc && [[ -e /usr/include/stdio.h ]]; } || missing+=(gcc) packages+=(gcc libc6-dev) ;;
             locales) [[ -e /usr/share/i18n/locales/de_DE ]] || missing+=(locales) packages+=(locales) ;;
+            libfuse3-dev) [[ -e /usr/include/fuse3/fuse.h ]] || missing+=(libfuse3-dev) packages+=(libfuse3-dev) ;;
             e2fsprogs) have mkfs.ext4 || missing+=(e2fsprogs) packages+=(e2fsprogs) ;;
             repmgr) have repmgr || missing+=(repmgr) packages+=(repmgr) ;;
             vde-switch) have vde_switch || missing+=(vde-switch) packages+=(vde-switch) ;;
@@ -260,7 +261,7 @@ ensure() {
             mkdocs) { have mkdocs && [[ $(mkdocs build --help) == *material* ]]; } || missing+=(mkdocs) packages+=(mkdocs mkdocs-material) ;;
             libfaketime) compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1' >/dev/null || missing+=(libfaketime) packages+=(libfaketime) ;;
             docker) { have docker && have dockerd; } || missing+=(docker) packages+=("docker.io (or another Docker engine)") ;;
-            *) die "invalid value \"$tool\" for ensure: expected one of jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, systemd-container, docker, docker-compose, haproxy, keepalived, pgbouncer, prometheus, chromium, mkdocs, curl, pgbackrest, libfaketime, locales, patchelf, repmgr, shellcheck, tini, vde-switch, vde-wirefilter, apt-utils, createrepo-c, dnf, gnupg, jq, rpm" ;;
+            *) die "invalid value \"$tool\" for ensure: expected one of jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, systemd-container, docker, docker-compose, haproxy, keepalived, pgbouncer, prometheus, chromium, mkdocs, curl, pgbackrest, libfaketime, libfuse3-dev, locales, patchelf, repmgr, shellcheck, tini, vde-switch, vde-wirefilter, apt-utils, createrepo-c, dnf, gnupg, jq, rpm" ;;
         esac
     done
     if ((${#missing[@]} == 0)); then
@@ -275,7 +276,7 @@ ensure() {
         case $tool in
             gcc) apt_install gcc libc6-dev ;;
             maven | iproute2 | e2fsprogs | xfsprogs | debootstrap | systemd-container | curl | docker-compose | libfaketime | locales | pgbackrest | patchelf | shellcheck | tini | repmgr | vde-*) apt_install "$tool" ;;
-            apt-utils | createrepo-c | dnf | gnupg | iptables | jq | rpm) apt_install "$tool" ;;
+            apt-utils | createrepo-c | dnf | gnupg | iptables | jq | libfuse3-dev | rpm) apt_install "$tool" ;;
             *) "install_$tool" ;;
         esac
     done

@@ -83,7 +83,7 @@ final class ComparedQuorate implements ComparedCluster {
         return new IdleCost(
                 cluster.agent(node),
                 new GuardProcesses(cluster.node(node).resolve("lease")).pids(),
-                new NodeProcesses(cluster.node(node).resolve("data")));
+                new NodeProcesses(cluster.data(node)));
     }
 
     @Override

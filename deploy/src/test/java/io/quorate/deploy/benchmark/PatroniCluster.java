@@ -10,6 +10,7 @@ import io.quorate.deploy.harness.IdleCost;
 import io.quorate.deploy.harness.Incident;
 import io.quorate.deploy.harness.Leftovers;
 import io.quorate.deploy.harness.LocalCluster;
+import io.quorate.deploy.harness.NodeDisks;
 import io.quorate.deploy.harness.NodeNetwork;
 import io.quorate.deploy.harness.NodeProcesses;
 import io.quorate.deploy.harness.ProgramRun;
@@ -69,12 +70,18 @@ public final class PatroniCluster implements ComparedCluster, AutoCloseable {
 
     /** Creates a cluster in a network that may have further hosts. Closing the cluster also closes the network. */
     public PatroniCluster(Map<String, String> parameters, NodeNetwork network) throws IOException {
+        this(parameters, network, Optional.empty());
+    }
+
+    /** Creates a cluster whose data directories are on the given devices. */
+    PatroniCluster(Map<String, String> parameters, NodeNetwork network, Optional<NodeDisks> disks) throws IOException {
         this.network = network;
         Leftovers.add(onExit);
         try {
 
             for (String node : NODES) {
-                hosts.add(new PatroniHost(node, network, location.folder(), parameters));
+                hosts.add(new PatroniHost(
+                        node, network, location.folder(), disks.map(own -> own.volume(node)), parameters));
                 host(node).startEtcd();
             }
             for (PatroniHost host : hosts) {

@@ -11,6 +11,7 @@ import io.quorate.deploy.harness.IdleCost;
 import io.quorate.deploy.harness.Incident;
 import io.quorate.deploy.harness.InsertLoad;
 import io.quorate.deploy.harness.NetworkedCluster;
+import io.quorate.deploy.harness.NodeDisks;
 import io.quorate.deploy.harness.Pgbench;
 import io.quorate.deploy.harness.Routes;
 import io.quorate.deploy.harness.ServerProbe;
@@ -78,8 +79,6 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
             case "rejoin" -> rejoin();
             case "first-switchover" -> first("switchover", Event.SWITCHOVER);
             case "first-postmaster" -> first("postmaster killed", Event.POSTGRESQL_KILLED);
-            case "slow-disk" ->
-                degraded("commits left with a slow disk on the primary", "%", Clients::percentWithSlowDisk);
             case "blocked-port" ->
                 degraded(
                         "primary's port blocked for up to " + FAULT.toSeconds() + " s",
@@ -87,6 +86,14 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
                         Clients::outageWithBlockedPort);
             default -> throw new IllegalArgumentException("unknown part " + part);
         }
+    }
+
+    void slowDisk(NodeDisks ofQuorate, NodeDisks ofPatroni) throws IOException, SQLException {
+        degraded(
+                "commits left with a slow disk on the primary",
+                "%",
+                (clients, primary, load) -> Clients.percentWithSlowDisk(
+                        clients.cluster() instanceof PatroniCluster ? ofPatroni : ofQuorate, primary, load));
     }
 
     void save() throws IOException {
@@ -329,13 +336,13 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
         }
 
         /** Compares the commits in the last third of the fault with those in an equal time before it, after a warm-up. */
-        double percentWithSlowDisk(String primary, InsertLoad load) throws IOException {
+        static double percentWithSlowDisk(NodeDisks disks, String primary, InsertLoad load) throws IOException {
             Duration third = FAULT.dividedBy(3);
             sleep(third);
             int before = commitsIn(third, load);
             Duration delay = Duration.ofSeconds(1);
             load.acknowledgements().resetGaps();
-            cluster.network().delayFlushes(primary, delay);
+            disks.limit(primary, 0, delay);
             try {
                 sleep(FAULT.minus(third));
                 assertThat(load.acknowledgements().longestGap())
@@ -343,7 +350,7 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
                         .isGreaterThan(delay);
                 return 100.0 * commitsIn(third, load) / before;
             } finally {
-                cluster.network().delayFlushes(primary, Duration.ZERO);
+                disks.limitAll(0);
             }
         }
 

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.ClusterShape;
 import io.quorate.deploy.harness.NetworkedCluster;
+import io.quorate.deploy.harness.NodeDisks;
 import io.quorate.deploy.harness.NodeNetwork;
-import io.quorate.deploy.harness.SlowFlushes;
 import io.quorate.deploy.harness.UnpackedPrograms;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("benchmark")
 @Requires(
         namespaces = true,
-        tools = {"gcc", "iptables", "tini"})
+        tools = {"e2fsprogs", "gcc", "iptables", "libfuse3-dev", "tini"})
 class PatroniComparisonIT {
     private final BenchmarkReport report = new BenchmarkReport();
 
@@ -97,15 +97,23 @@ class PatroniComparisonIT {
         assumeTrue(BenchmarkIT.listProperty("benchmark.parts", part).contains(part));
         Path output = Path.of(System.getProperty("benchmark.output"));
         UnpackedPrograms.ofThisRun().recordClasses();
-        SlowFlushes flushes = new SlowFlushes();
+
         for (int round = 0; round < BenchmarkIT.ROUNDS; round++) {
-            try (NetworkedCluster cluster = NetworkedCluster.up(ClusterShape.ofData(3), flushes)) {
+            try (NodeDisks ofQuorate = new NodeDisks(ComparedCluster.NODES, NodeDisks.Layout.DATA);
+                    NodeDisks ofPatroni = new NodeDisks(ComparedCluster.NODES, NodeDisks.Layout.DATA);
+                    NetworkedCluster cluster = NetworkedCluster.up(ClusterShape.ofData(3), ofQuorate)) {
                 ComparedQuorate quorate = new ComparedQuorate(cluster);
                 try (PatroniCluster patroni = new PatroniCluster(
                         ComparedParameters.configured(quorate),
-                        NodeNetwork.of(ComparedCluster.NODES).preload(flushes))) {
+                        NodeNetwork.of(ComparedCluster.NODES),
+                        Optional.of(ofPatroni))) {
                     ComparedParameters.assertEqual(quorate, patroni);
-                    new PatroniComparison(quorate, patroni, report, output).run(part);
+                    PatroniComparison comparison = new PatroniComparison(quorate, patroni, report, output);
+                    if (part.equals("slow-disk")) {
+                        comparison.slowDisk(ofQuorate, ofPatroni);
+                    } else {
+                        comparison.run(part);
+                    }
                 }
             }
         }

@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -48,7 +49,7 @@ public final class PatroniHost {
             postgresql:
               listen: "0.0.0.0:5432"
               connect_address: "%5$s"
-              data_dir: "%6$s/data"
+              data_dir: "%9$s"
               pgpass: "%6$s/pgpass"
               bin_dir: "%7$s"
               use_unix_socket: true
@@ -67,13 +68,16 @@ public final class PatroniHost {
     private final String name;
     private final NodeNetwork network;
     private final Path home;
+    private final Path data;
     private final Path binaries = LocalCluster.postgresPrograms();
     private final Map<String, Process> programs = new HashMap<>();
 
-    PatroniHost(String name, NodeNetwork network, Path folder, Map<String, String> parameters) throws IOException {
+    PatroniHost(String name, NodeNetwork network, Path folder, Optional<Path> volume, Map<String, String> parameters)
+            throws IOException {
         this.name = name;
         this.network = network;
         this.home = ServerAccount.newDirectory(folder);
+        this.data = volume.orElse(home).resolve("data");
         Files.writeString(
                 configuration(),
                 CONFIGURATION.formatted(
@@ -86,7 +90,8 @@ public final class PatroniHost {
                         postgresAddress(),
                         home,
                         binaries,
-                        PASSWORD));
+                        PASSWORD,
+                        data));
         Files.setOwner(configuration(), Files.getOwner(home));
     }
 
@@ -103,7 +108,7 @@ public final class PatroniHost {
     }
 
     public Path data() {
-        return home.resolve("data");
+        return data;
     }
 
     NodeProcesses server() {

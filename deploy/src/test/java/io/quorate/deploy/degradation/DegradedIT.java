@@ -57,11 +57,11 @@ class DegradedIT {
         });
     }
 
+    /** With two data nodes, commits would wait for the slow disk in either role, so the operator decides. */
     @Tag("extended")
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void the_work_leaves_a_slow_disk(boolean hasWitness) throws Exception {
-        run(hasWitness, trial -> {
+    @Test
+    void an_operator_can_switch_over_from_a_slow_disk() throws Exception {
+        run(true, trial -> {
             // A switchover flushes every changed file, and the creation of the cluster has changed many.
             trial.cluster().sql(trial.primary(), "CHECKPOINT");
             // The checkpoint of a switchover would usually be paced after this much WAL.
@@ -69,7 +69,7 @@ class DegradedIT {
             pause(SAMPLE);
             int usual = trial.commits();
             trial.cluster().network.delayFlushes(trial.primary(), Duration.ofSeconds(1));
-            trial.assertRecovery("WAL disk", usual, hasWitness);
+            trial.assertRecovery("WAL disk", usual, true);
         });
     }
 

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
@@ -45,6 +46,7 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
     private final Map<String, String> sites;
     private final Optional<HostSystems> systems;
     private final Map<String, String> settings = new HashMap<>();
+    private Optional<NodeDisks> disks = Optional.empty();
     private final String login;
     private final Path binaries = LocalCluster.postgresPrograms();
     private final Runnable onExit = this::removeOnExit;
@@ -93,7 +95,7 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
      */
     public static NetworkedCluster up(ClusterShape shape, Map<String, String> sites, int roundTrip, int jitter)
             throws IOException {
-        return up(shape, sites, roundTrip, jitter, Optional.empty(), Optional.empty(), Map.of());
+        return up(shape, sites, roundTrip, jitter, Optional.empty(), Map.of(), cluster -> {});
     }
 
     /** Creates and starts a cluster that supports {@link NodeNetwork#delayFlushes}. */
@@ -104,13 +106,25 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
     /** Works like the previous method, with agent settings that are keyed by environment variable name. */
     public static NetworkedCluster up(ClusterShape shape, SlowFlushes flushes, Map<String, String> settings)
             throws IOException {
-        return up(shape, Map.of(), 0, 0, Optional.of(flushes), Optional.empty(), settings);
+        return up(shape, Map.of(), 0, 0, Optional.empty(), settings, cluster -> cluster.network.preload(flushes));
+    }
+
+    /** Creates and starts a cluster on the given devices, which the caller must close after the cluster. */
+    public static NetworkedCluster up(ClusterShape shape, NodeDisks disks) throws IOException {
+        return up(shape, Map.of(), 0, 0, Optional.empty(), Map.of(), cluster -> cluster.disks = Optional.of(disks));
     }
 
     /** Creates and starts a cluster of three data nodes, each with its own operating system. */
     public static NetworkedCluster up(HostSystems systems, Optional<SlowFlushes> flushes, Map<String, String> settings)
             throws IOException {
-        return up(ClusterShape.ofData(NAMES.size()), Map.of(), 0, 0, flushes, Optional.of(systems), settings);
+        return up(
+                ClusterShape.ofData(NAMES.size()),
+                Map.of(),
+                0,
+                0,
+                Optional.of(systems),
+                settings,
+                cluster -> flushes.ifPresent(cluster.network::preload));
     }
 
     private static NetworkedCluster up(
@@ -118,15 +132,16 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
             Map<String, String> sites,
             int roundTrip,
             int jitter,
-            Optional<SlowFlushes> flushes,
             Optional<HostSystems> systems,
-            Map<String, String> settings)
+            Map<String, String> settings,
+            Consumer<NetworkedCluster> preparation)
             throws IOException {
         UnpackedPrograms programs = UnpackedPrograms.ofThisRun();
         NodeNetwork network = NodeNetwork.of(shape.names());
-        flushes.ifPresent(network::preload);
+
         NetworkedCluster cluster = new NetworkedCluster(programs, network, shape, sites, systems);
         cluster.settings.putAll(settings);
+        preparation.accept(cluster);
         try {
             network.divide(roundTrip == 0 ? Map.of() : sites, roundTrip, jitter, cluster.home.directory());
             cluster.bootstrap(shape.isEager());
@@ -189,6 +204,7 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
         for (String name : shape.names()) {
             String directories = node(name) + "/log " + node(name) + "/lease";
             succeed(ServerAccount.command(List.of("sh", "-c", "umask 077 && mkdir -p " + directories)));
+            disks.ifPresent(own -> own.link(name, node(name)));
             Files.writeString(
                     node(name).resolve("quorate-agent.yaml"), yaml(name) + (isEager ? "eager_failover: true\n" : ""));
         }
@@ -217,7 +233,10 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
         }
         return text
                 + "primary_crash:\n  min_failover_interval: 0s\nlisten:\n  http: 0.0.0.0:8008\npostgres:\n  listen: 0.0.0.0:5432\n  data: "
-                + data(name) + "\n  binaries: " + binaries + "\n";
+                + data(name) + "\n  binaries: " + binaries + "\n"
+                + disks.flatMap(own -> own.walVolume(name))
+                        .map(wal -> "  wal_directory: " + wal + "\n")
+                        .orElse("");
     }
 
     /**
@@ -378,8 +397,8 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
         return home.directory().resolve(name);
     }
 
-    private Path data(String name) {
-        return node(name).resolve("data");
+    public Path data(String name) {
+        return disks.map(own -> own.volume(name)).orElse(node(name)).resolve("data");
     }
 
     @Override
