@@ -102,9 +102,9 @@ class KernelCountersTest {
     private void device(String name, String... below) throws IOException {
         write(name + "/queue/iostats", "1");
         write(name + "/stat", "   1 7 2 3   10 7 20 30 7 7 7 100 7 200 300 1000 3000");
-        Path slaves = Files.createDirectory(sys.resolve(name + "/slaves"));
+        Path links = Files.createDirectory(sys.resolve(name).resolve("slaves"));
         for (String each : below) {
-            Files.createSymbolicLink(slaves.resolve(each.replace('/', '-')), sys.resolve(each));
+            Files.createSymbolicLink(links.resolve(each.replace('/', '-')), sys.resolve(each));
         }
     }
 
