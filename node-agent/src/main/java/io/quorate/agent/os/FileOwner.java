@@ -33,9 +33,9 @@ public final class FileOwner {
      */
     public void assignTo(Path created) throws IOException {
         Path model = nearestExisting(created);
-        if (!userId(created).equals(userId(model))) {
-            PosixFileAttributes wanted =
-                    Files.readAttributes(model, PosixFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+        // The model may be a symbolic link that root has made to the data directory.
+        if (!userId(created, LinkOption.NOFOLLOW_LINKS).equals(userId(model))) {
+            PosixFileAttributes wanted = Files.readAttributes(model, PosixFileAttributes.class);
             Files.setAttribute(created, "posix:owner", wanted.owner(), LinkOption.NOFOLLOW_LINKS);
             Files.setAttribute(created, "posix:group", wanted.group(), LinkOption.NOFOLLOW_LINKS);
         }
@@ -54,7 +54,7 @@ public final class FileOwner {
     }
 
     /** Returns the numeric owner. Its name would need a lookup, possibly in LDAP, for each file that a failover writes. */
-    private static Object userId(Path path) throws IOException {
-        return Files.getAttribute(path, "unix:uid", LinkOption.NOFOLLOW_LINKS);
+    private static Object userId(Path path, LinkOption... options) throws IOException {
+        return Files.getAttribute(path, "unix:uid", options);
     }
 }

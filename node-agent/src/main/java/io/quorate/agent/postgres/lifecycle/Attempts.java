@@ -9,8 +9,8 @@ import io.quorate.agent.postgres.rewind.CloneRequired;
 import io.quorate.agent.postgres.rewind.FileInaccessible;
 import io.quorate.agent.postgres.rewind.SourceLost;
 import io.quorate.agent.postgres.session.RefusedByServer;
+import io.quorate.common.FailureText;
 import java.io.IOException;
-import java.nio.file.FileSystemException;
 import java.sql.SQLException;
 import java.time.Duration;
 
@@ -36,17 +36,11 @@ public final class Attempts {
         } catch (RefusedByServer e) {
             return ActionResult.failed(operation + ": PostgreSQL rejected the agent's connection: " + e.getMessage());
         } catch (IOException | SQLException e) {
-            return ActionResult.failed(operation + ": " + reason(e));
+            return ActionResult.failed(operation + ": " + FailureText.of(e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return ActionResult.failed(operation + ": interrupted");
         }
-    }
-
-    /** Returns the message for the operator. The type of a file error is kept, because its message may be only a path. */
-    private static String reason(Exception failure) {
-        String message = failure.getMessage();
-        return message == null || failure instanceof FileSystemException ? failure.toString() : message;
     }
 
     /** An operation that returns a value. */
