@@ -81,11 +81,13 @@ find_jdk() {
 }
 
 # Where fetch-postgresql puts this version: where everybody may run what root has fetched.
-fetched_postgresql() {
+fetched_postgresql() { printf '%s\n' "$(cache_directory)/postgresql/$1"; }
+
+cache_directory() {
     if [[ $(id -u) -eq 0 ]]; then
-        printf '%s\n' "/var/cache/quorate/postgresql/$1"
+        printf '%s\n' /var/cache/quorate
     else
-        printf '%s\n' "${XDG_CACHE_HOME:-$HOME/.cache}/quorate/postgresql/$1"
+        printf '%s\n' "${XDG_CACHE_HOME:-$HOME/.cache}/quorate"
     fi
 }
 
@@ -206,6 +208,20 @@ install_chromium() { apt_install chromium chromium-driver fonts-dejavu-core; }
 
 install_mkdocs() { apt_install mkdocs mkdocs-material; }
 
+# Debian has no SeaweedFS, the S3 server of the tests.
+fetched_seaweedfs() { printf '%s\n' "$(cache_directory)/seaweedfs"; }
+find_seaweedfs() { command -v weed || { [[ -e $(fetched_seaweedfs)/fetched ]] && printf '%s\n' "$(fetched_seaweedfs)/bin/weed"; }; }
+install_seaweedfs() {
+    local fetcher place
+    fetcher=$(conda_program) || die "downloading SeaweedFS requires micromamba, mamba or conda. Install one of these, or put weed on the PATH."
+    place=$(fetched_seaweedfs)
+    say "downloading SeaweedFS"
+    rm -rf "$place"
+    "$fetcher" create --yes --quiet --prefix "$place" --override-channels --channel conda-forge seaweedfs=4.18 >&2 ||
+        die "could not download SeaweedFS: see the messages above"
+    touch "$place/fetched"
+}
+
 install_haproxy() { install_unstarted haproxy; }
 install_keepalived() { install_unstarted keepalived; }
 install_pgbouncer() { install_unstarted pgbouncer; }
@@ -252,7 +268,8 @@ ensure() {
             createrepo-c) have createrepo_c || missing+=(createrepo-c) packages+=(createrepo-c) ;;
             gnupg) { have gpg && have gpg-agent; } || missing+=(gnupg) packages+=(gnupg) ;;
             rpm) { have rpmbuild && have rpmsign; } || missing+=(rpm) packages+=(rpm) ;;
-            dnf | iptables | jq) have "$tool" || missing+=("$tool") packages+=("$tool") ;;
+            dnf | iptables | jq | openssl) have "$tool" || missing+=("$tool") packages+=("$tool") ;;
+            seaweedfs) find_seaweedfs >/dev/null || missing+=(seaweedfs) packages+=("seaweedfs (from conda-forge)") ;;
             debootstrap) have debootstrap || missing+=(debootstrap) packages+=(debootstrap) ;;
             # Debian installs PgBouncer outside the PATH of an ordinary user, where clusterctl finds it too.
             pgbouncer) have pgbouncer || have /usr/sbin/pgbouncer || missing+=(pgbouncer) packages+=(pgbouncer) ;;
@@ -261,7 +278,7 @@ ensure() {
             mkdocs) { have mkdocs && [[ $(mkdocs build --help) == *material* ]]; } || missing+=(mkdocs) packages+=(mkdocs mkdocs-material) ;;
             libfaketime) compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1' >/dev/null || missing+=(libfaketime) packages+=(libfaketime) ;;
             docker) { have docker && have dockerd; } || missing+=(docker) packages+=("docker.io (or another Docker engine)") ;;
-            *) die "invalid value \"$tool\" for ensure: expected one of jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, systemd-container, docker, docker-compose, haproxy, keepalived, pgbouncer, prometheus, chromium, mkdocs, curl, pgbackrest, libfaketime, libfuse3-dev, locales, patchelf, repmgr, shellcheck, tini, vde-switch, vde-wirefilter, apt-utils, createrepo-c, dnf, gnupg, jq, rpm" ;;
+            *) die "invalid value \"$tool\" for ensure: expected one of jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, systemd-container, docker, docker-compose, haproxy, keepalived, pgbouncer, prometheus, chromium, mkdocs, curl, pgbackrest, libfaketime, libfuse3-dev, locales, patchelf, repmgr, shellcheck, tini, vde-switch, vde-wirefilter, apt-utils, createrepo-c, dnf, gnupg, jq, openssl, rpm, seaweedfs" ;;
         esac
     done
     if ((${#missing[@]} == 0)); then
@@ -276,7 +293,7 @@ ensure() {
         case $tool in
             gcc) apt_install gcc libc6-dev ;;
             maven | iproute2 | e2fsprogs | xfsprogs | debootstrap | systemd-container | curl | docker-compose | libfaketime | locales | pgbackrest | patchelf | shellcheck | tini | repmgr | vde-*) apt_install "$tool" ;;
-            apt-utils | createrepo-c | dnf | gnupg | iptables | jq | libfuse3-dev | rpm) apt_install "$tool" ;;
+            apt-utils | createrepo-c | dnf | gnupg | iptables | jq | libfuse3-dev | openssl | rpm) apt_install "$tool" ;;
             *) "install_$tool" ;;
         esac
     done

@@ -102,21 +102,30 @@ groups:
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratediskfull
 
       - alert: QuorateArchiveStuck
-        expr: quorate_alarm_archive_stuck == 1
+        expr: max by (cluster) (quorate_alarm_archive_stuck) == 1
         labels:
           severity: critical
         annotations:
-          summary: "WAL archiving is failing on {{ $labels.node }} of {{ $labels.cluster }}"
+          summary: "WAL archiving of {{ $labels.cluster }} hangs or fails"
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratearchivestuck
 
       - alert: QuorateBackupUnusable
-        expr: label_replace({__name__=~"quorate_alarm_(backup_damaged|backup_missing|archive_gap|repository_unavailable|repository_outdated)"}, "alarm", "$1", "__name__", "quorate_alarm_(.+)") == 1
+        expr: label_replace({__name__=~"quorate_alarm_(backup_damaged|backup_missing|backup_overdue|proof_failed|archive_gap|repository_full|repository_unavailable|repository_outdated)"}, "alarm", "$1", "__name__", "quorate_alarm_(.+)") == 1
         for: 1m
         labels:
           severity: critical
         annotations:
           summary: "Backups of {{ $labels.cluster }} may not be restorable: {{ $labels.alarm }} on {{ $labels.node }}"
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratebackupunusable
+
+      - alert: QuorateArchivingOff
+        expr: max by (cluster) (quorate_alarm_archiving_off) == 1
+        for: 1h
+        labels:
+          severity: critical
+        annotations:
+          summary: "Backups of {{ $labels.cluster }} are configured, but archive_mode is off"
+          runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratearchivingoff
 
       - alert: QuorateCommitsMissing
         expr: max by (cluster) (quorate_problem{code="rewind_refused"}) == 1
@@ -127,7 +136,7 @@ groups:
           runbook_url: file:///usr/share/doc/quorate-agent/deploy/docs/alerts.md#quoratecommitsmissing
 
       - alert: QuorateBackupTrouble
-        expr: label_replace({__name__=~"quorate_alarm_.+", __name__!~"quorate_alarm_(archive_stuck|backup_damaged|backup_missing|archive_gap|repository_unavailable|repository_outdated)"}, "alarm", "$1", "__name__", "quorate_alarm_(.+)") == 1
+        expr: label_replace({__name__=~"quorate_alarm_.+", __name__!~"quorate_alarm_(archive_stuck|archiving_off|backup_damaged|backup_missing|backup_overdue|proof_failed|archive_gap|repository_full|repository_unavailable|repository_outdated)"}, "alarm", "$1", "__name__", "quorate_alarm_(.+)") == 1
         labels:
           severity: warning
         annotations:

@@ -549,9 +549,9 @@ public enum ProblemCode {
     // WAL archive, backups and dumps
     ARCHIVE_STUCK(
             ProblemSeverity.NODE,
-            "WAL archiving fails",
-            Hint.of("fix the error of archive_command, which is in the server log. Until then WAL accumulates on"
-                    + " disk and is lost if the nodes are lost")),
+            "WAL archiving is stuck",
+            Hint.of("if archive_command hangs, repair the storage that it writes to; if it fails, its error is in the"
+                    + " server log. Until then WAL accumulates on disk and is lost if the nodes are lost")),
     INHERITED_WAL_NOT_ARCHIVED(ProblemSeverity.NODE, "could not archive WAL of a previous primary", Hints.AGENT_LOG),
     OWN_WAL_NOT_ARCHIVED(
             ProblemSeverity.NODE, "could not archive WAL that this node wrote as primary", Hints.AGENT_LOG),
@@ -636,8 +636,8 @@ public enum ProblemCode {
     REPOSITORY_UNAVAILABLE(
             ProblemSeverity.NODE,
             "the backup repository is unavailable",
-            Hint.of("mount the repository on this node, or correct pgBackRest's configuration. WAL stays in pg_wal"
-                    + " until then")),
+            Hint.of("make the object store reachable or mount the repository on this node, or correct pgBackRest's"
+                    + " configuration. WAL stays in pg_wal until then")),
     REPOSITORY_DIFFERS(
             ProblemSeverity.NODE,
             "this node does not see the primary's backup repository",

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -125,7 +126,11 @@ final class AgentChecks {
             if (alarms.contains("archive_gap")) {
                 return Judgement.critical("WAL is missing from the archive");
             }
-            if (!archiver.getEnabled()) {
+            boolean isStuck = alarms.contains("archive_stuck");
+            if (!archiver.getEnabled() && !isPrimary) {
+                return standbyArchive(status);
+            }
+            if (!archiver.getEnabled() && !isStuck) {
                 return alarms.contains("archiving_off")
                         ? Judgement.warning("archive_mode is off, although backups are configured")
                         : Judgement.ok("WAL archiving is not enabled");
@@ -135,9 +140,12 @@ final class AgentChecks {
                             .map(bytes -> "the archive is " + Unit.BYTES.text(bytes) + " behind; ")
                             .orElse("")
                     + archiver.getReady() + " WAL segments are waiting for the archiver";
-            if (!archiver.getFailing() && alarms.contains("archive_stuck")) {
-                return Judgement.fromThresholds(thresholds, archiver.getReady(), waiting + ", which is stuck")
-                        .atLeast(Verdict.WARNING);
+            if (isStuck) {
+                return Judgement.fromThresholds(
+                                thresholds,
+                                archiver.getReady(),
+                                waiting + ", which is stuck; 'clusterctl status' shows why")
+                        .atLeast(Verdict.CRITICAL);
             }
             return archiver.getFailing()
                     ? Judgement.fromThresholds(
@@ -147,6 +155,19 @@ final class AgentChecks {
                             .atLeast(Verdict.WARNING)
                     : Judgement.fromThresholds(thresholds, archiver.getReady(), waiting);
         });
+    }
+
+    /** Judges a node that is not the primary. Without a primary, no other node's check would show a stuck archiver. */
+    private static Judgement standbyArchive(ClusterStatus status) {
+        Optional<BackupState> backups = BackupState.of(status);
+        if (status.getPrimary().isEmpty()
+                && backups.filter(state -> state.alarms().contains("archive_stuck"))
+                        .isPresent()) {
+            return Judgement.critical("WAL archiving was stuck on the last primary");
+        }
+        boolean isArchived = BackupState.archiveLag(status).isPresent()
+                || backups.filter(BackupState::areEnabled).isPresent();
+        return Judgement.ok(isArchived ? "standby: the primary archives" : "standby: only a primary can archive");
     }
 
     private static Judgement withServer(CheckNodeReply reply, Function<CheckNodeReply, Judgement> judge) {

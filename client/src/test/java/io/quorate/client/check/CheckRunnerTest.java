@@ -260,7 +260,7 @@ class CheckRunnerTest {
                         UNKNOWN,
                         "no response within 2 s",
                         reply -> reply.clearServer().addUnknown("server: no response within 2 s")),
-                hostCase("archive", OK, "WAL archiving is not enabled", reply -> reply),
+                hostCase("archive", OK, "standby: only a primary can archive", reply -> reply),
                 hostCase(
                         "archive",
                         WARNING,

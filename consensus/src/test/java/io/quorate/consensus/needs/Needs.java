@@ -40,6 +40,11 @@ public final class Needs implements ExecutionCondition {
                         "could not find PostgreSQL: install it, or run deploy/local/verify as root")));
     }
 
+    /** Returns the program of SeaweedFS, for a test that requires the tool {@code seaweedfs}. */
+    public static Path seaweedFs() {
+        return Path.of(probe("find_seaweedfs").orElseThrow());
+    }
+
     @Override
     public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
         return context.getElement()

@@ -213,9 +213,9 @@ class RestoreIT {
                             .json()
                             .path("problems")
                             .toString())
-                    .contains("WAL archiving fails", "fix the error of archive_command");
+                    .contains("WAL archiving is stuck", "archive_command fails");
             assertThat(cluster.run("clusterctl", "check", "--nagios", "archive").stdout())
-                    .contains("WARNING", "the archive is ", " behind; ");
+                    .contains("CRITICAL", "the archive is ", " behind; ");
             String before = backups.sql("SELECT now()");
             // A common emergency workaround. No WAL is waiting to be archived any more, but the archive does not
             // contain it.

@@ -94,7 +94,8 @@ class AlertsIT {
             QuorateReplayStopped   | quorate_replay_stopped           | 0     | 1        | 5
             QuorateServerStateUnknown | quorate_server_check_failed   | 0     | 1        | 5
             QuorateArchiveStuck    | quorate_alarm_archive_stuck      | 0     | 1        | 0
-            QuorateBackupTrouble   | quorate_alarm_proof_failed       | 0     | 1        | 0
+            QuorateArchivingOff    | quorate_alarm_archiving_off      | 0     | 1        | 60
+            QuorateBackupTrouble   | quorate_alarm_backup_failed      | 0     | 1        | 0
             QuorateBackupUnusable  | quorate_alarm_backup_damaged     | 0     | 1        | 1
             QuorateStandbyLags     | quorate_lag_bytes                | 65536 | 17000000 | 5
             QuorateRenewalsSlow    | quorate_renewal_worst_seconds    | 0.2   | 1.5      | 5

@@ -29,6 +29,7 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -64,7 +65,7 @@ public final class BackupSchedule implements AutoCloseable {
     private final BackgroundJob backups;
     private final BackgroundJob verifications;
     private final DumpSchedule dumps;
-    private final ArchiverStallDetector archive = new ArchiverStallDetector();
+    private final ArchiveAlarm archive;
     private final RepositoryMonitor repository;
     private final FailedVerifications failures;
     /**
@@ -83,6 +84,8 @@ public final class BackupSchedule implements AutoCloseable {
     /** A cache key. Cached repository state is discarded when it changes. */
     private volatile String cacheKey = "";
 
+    private boolean isArchiveSuspicious;
+
     private BackupSchedule(
             NodeId self, ClusterLog log, StatusBoard board, RunningOperations operations, ServerBackups server) {
         Runnable whenEnded = task::runSoon;
@@ -91,6 +94,7 @@ public final class BackupSchedule implements AutoCloseable {
         this.board = board;
         this.server = server;
         this.repository = new RepositoryMonitor(server, operations, whenEnded);
+        this.archive = server.newArchiveAlarm();
         this.failures = new FailedVerifications(server);
         this.backups = new BackgroundJob(
                 "backup",
@@ -161,9 +165,10 @@ public final class BackupSchedule implements AutoCloseable {
 
     /**
      * Reports whether backups are configured before anything else is known, so that a restart of all agents is not
-     * shown as "no backups".
+     * shown as "no backups", and does not clear the alarm of a stuck archiver.
      */
     private void announce(boolean areEnabled) {
+        Optional<String> stall = archive.load(System.nanoTime());
         server.report(
                 new BackupReport(
                         areEnabled,
@@ -172,8 +177,8 @@ public final class BackupSchedule implements AutoCloseable {
                         Optional.empty(),
                         Optional.empty(),
                         List.of(),
-                        Set.of()),
-                List.of(),
+                        archive.isOn() ? Set.of(BackupAlarm.ARCHIVE_STUCK) : Set.of()),
+                stall.map(BackupAlarm.ARCHIVE_STUCK::remark).stream().toList(),
                 List.of());
     }
 
@@ -185,6 +190,7 @@ public final class BackupSchedule implements AutoCloseable {
         Instant now = Instant.now();
         updateCacheKey(assignment);
         ZoneId zone = ZoneId.systemDefault();
+        Optional<String> stall = checkArchive(assignment);
         repository.check(assignment, plan, cacheKey);
         if (assignment.isPrimary()) {
             plan.filter(wanted -> repository
@@ -229,6 +235,7 @@ public final class BackupSchedule implements AutoCloseable {
         RepositoryFindings findings =
                 repository.findings(verifiedAt, backups.alarm().isPresent(), now);
         Map<BackupAlarm, String> alarms = alarms(assignment, findings, verifiedAt, now);
+        stall.ifPresent(why -> alarms.put(BackupAlarm.ARCHIVE_STUCK, why));
         alarms.putAll(dumps.alarms(dumpPlan, now));
         List<Remark> notes = new ArrayList<>(findings.notes());
         notes.addAll(dumps.notes());
@@ -245,7 +252,20 @@ public final class BackupSchedule implements AutoCloseable {
                 .filter(why -> verifications.hasFailed() && !repository.isUnavailable())
                 .ifPresent(why -> notes.add(ProblemCode.VERIFICATION_POSTPONED.remark(why)));
         publishReport(assignment, plan.isPresent(), own, alarms, notes, now);
-        return plan.isEmpty() && dumpPlan.isEmpty() && alarms.isEmpty();
+        return plan.isEmpty() && dumpPlan.isEmpty() && alarms.isEmpty() && !archive.isOn() && !isArchiveSuspicious;
+    }
+
+    /** Returns the problem of a stuck archiver, with the repository's error if that is known. */
+    private Optional<String> checkArchive(BackupAssignment assignment) throws IOException {
+        long now = System.nanoTime();
+        Optional<String> stall = archive.update(assignment, now);
+        if (archive.isSuspicious(now) && !isArchiveSuspicious) {
+            // The next regular inspection, which would find the repository's error, can be ten minutes away.
+            repository.inspectSoon();
+        }
+        isArchiveSuspicious = archive.isSuspicious(now);
+        return stall.map(why ->
+                why + repository.unavailability().map(error -> "; " + error).orElse(""));
     }
 
     private synchronized void updateCacheKey(BackupAssignment assignment) throws IOException {
@@ -265,8 +285,7 @@ public final class BackupSchedule implements AutoCloseable {
             BackupAssignment assignment, RepositoryFindings findings, Optional<Instant> verifiedAt, Instant now)
             throws IOException {
         Map<BackupAlarm, String> all = new EnumMap<>(BackupAlarm.class);
-        archive.observe(assignment.isPrimary() ? server.firstUnarchived() : Optional.empty(), System.nanoTime())
-                .ifPresent(why -> all.put(BackupAlarm.ARCHIVE_STUCK, why));
+
         all.putAll(findings.alarms());
         repository.snapshot().ifPresent(known -> all.putAll(known.alarms(verifiedAt, now, ZoneId.systemDefault())));
         backups.alarm().ifPresent(why -> {
@@ -292,6 +311,10 @@ public final class BackupSchedule implements AutoCloseable {
         RepositoryReport seen = repository.report(assignment, now);
         Optional<FailedVerification> failure = failures.own();
         Function<Instant, Duration> age = time -> time.isAfter(now) ? Duration.ZERO : Duration.between(time, now);
+        Set<BackupAlarm> active = new HashSet<>(alarms.keySet());
+        if (archive.isOn()) {
+            active.add(BackupAlarm.ARCHIVE_STUCK);
+        }
         BackupReport report = new BackupReport(
                 areEnabled,
                 snapshot.flatMap(RepositorySnapshot::newest).map(age),
@@ -301,7 +324,7 @@ public final class BackupSchedule implements AutoCloseable {
                 Stream.of(backups.progress(), verifications.progress(), dumps.progress(), repository.progress())
                         .flatMap(Optional::stream)
                         .toList(),
-                alarms.keySet(),
+                active,
                 new RepositoryReport(
                         seen.stanzaId(),
                         seen.newestBackup(),

@@ -85,6 +85,8 @@ final class RepositoryMonitor implements AutoCloseable {
             throws IOException {
         String current = primaryCacheKey + " " + assignment.state().systemIdentifier() + " "
                 + wanted.map(BackupPlan::locationOptions);
+        boolean isSameRepository =
+                plan.map(BackupPlan::locationOptions).equals(wanted.map(BackupPlan::locationOptions));
         plan = wanted;
         isPrimary = assignment.isPrimary();
         if (!current.equals(cacheKey)) {
@@ -92,7 +94,13 @@ final class RepositoryMonitor implements AutoCloseable {
             generation++;
             newestOfPrimary = Optional.empty();
             reset();
-            inspections.clearFailure();
+            if (isSameRepository && inspections.alarm().isPresent()) {
+                // A change of the primary does not repair the repository, so the alarm stays until an inspection
+                // succeeds.
+                inspections.retrySoon();
+            } else {
+                inspections.clearFailure();
+            }
             inspectSoon();
         }
         if (wanted.isEmpty()) {
@@ -229,7 +237,7 @@ final class RepositoryMonitor implements AutoCloseable {
                 .map(minutes -> "inspection: waiting for the repository for " + minutes + " min");
     }
 
-    private synchronized Optional<String> unavailability() {
+    synchronized Optional<String> unavailability() {
         return missingStanza.or(inspections::alarm);
     }
 

@@ -31,7 +31,6 @@ import io.quorate.agent.postgres.health.KnownDamage;
 import io.quorate.agent.postgres.progress.Checkpoints;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.TimelineHistory;
-import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.common.InheritedBackups;
 import io.quorate.common.Remark;
 import io.quorate.consensus.model.PostgresSettings;
@@ -105,6 +104,16 @@ public final class ServerBackups {
         }
     }
 
+    /** Works like {@link #attempt} for work that needs the repository, and fails early if that cannot be reached. */
+    private <T> T withRepository(BackupPlan plan, Duration limit, Work<T> work)
+            throws IOException, InterruptedException {
+        return attempt(limit, deadline -> {
+            new PgBackRest(context, plan).requireReachable();
+            deadline.noteProgress();
+            return work.run(deadline);
+        });
+    }
+
     /**
      * Returns the problems with the repository of these settings on this node. Only a new location is tested, so that an
      * unavailable repository does not block other changes.
@@ -146,7 +155,7 @@ public final class ServerBackups {
      * @throws StanzaMissing if the stanza does not exist and is not about to be created
      */
     public KnownBackups list(BackupPlan plan, Duration limit) throws IOException, InterruptedException {
-        return attempt(limit, deadline -> {
+        return withRepository(plan, limit, deadline -> {
             PgBackRest tool = new PgBackRest(context, plan);
             boolean isNew = new StanzaRecord(context, plan).mayCreate(Instant.now());
             BackupInfo info = withInspectedDamage(isNew ? tool.info(deadline) : tool.infoOfExistingStanza(deadline));
@@ -173,8 +182,8 @@ public final class ServerBackups {
      * was done.
      */
     public String createStanza(BackupPlan plan, Duration limit) throws IOException, InterruptedException {
-        synchronized (inspecting) {
-            return attempt(limit, deadline -> {
+        return withRepository(plan, limit, deadline -> {
+            synchronized (inspecting) {
                 PgBackRest tool = new PgBackRest(context, plan);
                 if (tool.info(deadline).hasStanza()) {
                     return "found that stanza " + plan.stanza() + " already exists";
@@ -187,8 +196,8 @@ public final class ServerBackups {
                 new StanzaRecord(context, plan).abandonBackups();
                 noteStanza(plan, Optional.empty());
                 return "created stanza " + plan.stanza();
-            });
-        }
+            }
+        });
     }
 
     /** Records that this node or another one has seen the stanza with this newest backup. Does not access the repository. */
@@ -209,8 +218,8 @@ public final class ServerBackups {
     public Optional<RepositoryContents> contents(BackupPlan plan, Duration limit)
             throws IOException, InterruptedException {
         lastInspected = Optional.empty();
-        return attempt(limit, deadline -> {
-            new StanzaRecord(context, plan).renewUntilPromotion(Instant.now());
+        new StanzaRecord(context, plan).renewUntilPromotion(Instant.now());
+        return withRepository(plan, limit, deadline -> {
             boolean isNew = new StanzaRecord(context, plan).mayCreate(Instant.now());
             PgBackRest tool = new PgBackRest(context, plan);
             BackupInfo info = isNew ? tool.info(deadline) : tool.infoOfExistingStanza(deadline);
@@ -231,7 +240,8 @@ public final class ServerBackups {
      */
     public void inspect(BackupPlan plan, Set<Long> earlier, Consumer<RepositoryHealth> result, Duration limit)
             throws IOException, InterruptedException {
-        RepositoryInspection.Result unused = attempt(limit, deadline -> inspect(plan, earlier, result, deadline));
+        RepositoryInspection.Result unused =
+                withRepository(plan, limit, deadline -> inspect(plan, earlier, result, deadline));
     }
 
     private RepositoryInspection.Result inspect(
@@ -276,7 +286,7 @@ public final class ServerBackups {
     public Optional<String> runBackup(
             BackupPlan plan, Set<Long> earlier, Optional<String> type, Watcher watcher, Duration limit)
             throws IOException, InterruptedException {
-        return attempt(limit, deadline -> {
+        return withRepository(plan, limit, deadline -> {
             RepositoryInspection.Result before = inspect(plan, earlier, watcher::inspected, deadline);
             Optional<String> host = before.health().externalHost();
             if (host.isPresent() && type.isPresent()) {
@@ -395,12 +405,8 @@ public final class ServerBackups {
         return context.processes().postmaster() + " " + gap() + " " + tablespaces();
     }
 
-    /**
-     * Returns the next file that the archiver has to archive, or empty if none is waiting. Does not wait for the
-     * server.
-     */
-    public Optional<String> firstUnarchived() throws IOException {
-        return new WalSegments(context.files().wal()).firstUnarchived(name -> true);
+    ArchiveAlarm newArchiveAlarm() {
+        return new ArchiveAlarm(context);
     }
 
     /**

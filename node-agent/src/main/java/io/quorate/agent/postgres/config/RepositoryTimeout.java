@@ -3,6 +3,8 @@ package io.quorate.agent.postgres.config;
 import io.quorate.common.Durations;
 import io.quorate.common.Quantities;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -17,6 +19,7 @@ public final class RepositoryTimeout {
     private static final Duration DEFAULT = Duration.ofMinutes(10);
     private static final Duration MIN = Duration.ofSeconds(1);
     private static final Duration MAX = Duration.ofHours(24);
+    private static final int REQUESTS_PER_LIMIT = 20;
 
     private RepositoryTimeout() {}
 
@@ -33,6 +36,16 @@ public final class RepositoryTimeout {
                 .get()
                 .map(state -> of(state.postgresSettings().settings().parameters()))
                 .orElse(DEFAULT);
+    }
+
+    /** Returns how long an object store may take to answer one request: 30 s with the default limit, and more with a higher one. */
+    public static Duration forOneRequest(Duration limit) {
+        return Collections.max(List.of(limit, DEFAULT)).dividedBy(REQUESTS_PER_LIMIT);
+    }
+
+    /** Works like {@link #forOneRequest} for a new repository, whose address may be mistyped: 10 s with the default limit. */
+    public static Duration forFirstRequest(Duration limit) {
+        return forOneRequest(limit).dividedBy(3);
     }
 
     /** Returns a message if the value is invalid. */

@@ -4,6 +4,7 @@ import io.quorate.agent.core.server.ServerError;
 import io.quorate.agent.os.FileTree;
 import io.quorate.agent.os.NamedPool;
 import io.quorate.agent.os.ProgramRun;
+import io.quorate.agent.postgres.backup.ObjectStoreProbe;
 import io.quorate.agent.postgres.config.RepositoryTimeout;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -84,9 +85,10 @@ public final class ArchiveReader {
         String prefix = TEMPORARY_PREFIX + UUID.randomUUID() + ".";
         int threads = command(context).map(RestoreCommand::concurrency).orElse(1);
         removeFiles(TEMPORARY_PREFIX);
+        String obstacle = repositoryFailure().map(why -> ", but " + why).orElse("");
         try (NamedPool pool = new NamedPool("wal-fetch", threads)) {
             List<Future<Path>> files = names.stream()
-                    .map(name -> pool.executor().submit(() -> fetchWithRetries(name, prefix + name)))
+                    .map(name -> pool.executor().submit(() -> fetchWithRetries(name, prefix + name, obstacle)))
                     .toList();
             for (int i = 0; i < names.size(); i++) {
                 receiver.accept(names.get(i), await(files.get(i)));
@@ -113,11 +115,21 @@ public final class ArchiveReader {
         }
     }
 
-    private Path fetchWithRetries(String name, String temporary)
+    /** Returns the error of an object store, which pgBackRest reports only after minutes. The fetch still waits for the store. */
+    private Optional<String> repositoryFailure() throws OperationFailed, InterruptedException {
+        Optional<RestoreCommand> command = command(context);
+        return command.isPresent() && command.get() instanceof RestoreCommand.Repository repository
+                ? new ObjectStoreProbe(context, repository.plan())
+                        .failure(RepositoryTimeout.forOneRequest(
+                                repository.plan().timeout()))
+                : Optional.empty();
+    }
+
+    private Path fetchWithRetries(String name, String temporary, String obstacle)
             throws IOException, OperationFailed, InterruptedException {
         Path file = context.files().wal().resolve(temporary);
         Map<Duration, Deadline> deadlines = new HashMap<>();
-        progress.accept("fetching WAL segment " + name + " from the archive");
+        progress.accept("fetching WAL segment " + name + " from the archive" + obstacle);
         for (Optional<Failure> failure = fetchOnce(name, file); failure.isPresent(); failure = fetchOnce(name, file)) {
             remove(file);
             if (deadlines.computeIfAbsent(failure.get().timeout(), Deadline::in).hasPassed()) {

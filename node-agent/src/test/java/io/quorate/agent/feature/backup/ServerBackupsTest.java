@@ -13,6 +13,5 @@ class ServerBackupsTest {
         ServerBackups backups = new ServerBackups(ServerContexts.below(root));
 
         assertThat(backups.scheduleFingerprint()).isNotEmpty();
-        assertThat(backups.firstUnarchived()).isEmpty();
     }
 }

@@ -12,6 +12,7 @@ import io.quorate.agent.postgres.backup.StoredBackup;
 import io.quorate.agent.postgres.local.LocalPostgresServer;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
+import io.quorate.agent.postgres.wal.WalSegments;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
@@ -145,7 +146,9 @@ public final class BackedUpServer implements AutoCloseable {
                     primary.query("SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)")
                             .get(0),
                     16);
-            return backups().firstUnarchived().isEmpty()
+            return new WalSegments(primary.dataFile("pg_wal"))
+                            .firstUnarchived(name -> true)
+                            .isEmpty()
                     && archive.mark()
                             .filter(mark -> mark.timeline().number() == timeline)
                             .isPresent();

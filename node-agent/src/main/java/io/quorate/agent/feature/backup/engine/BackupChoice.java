@@ -46,6 +46,7 @@ public final class BackupChoice {
         }
         Deadline deadline = Deadline.afterIdleProgram(plan.get().timeout());
         PgBackRest tool = new PgBackRest(context, plan.get());
+        tool.requireReachable();
         BackupInfo info;
         try {
             info = tool.infoWithFileCheck(deadline);

@@ -9,6 +9,7 @@ import io.quorate.agent.feature.backup.engine.BackupInfo.Damage;
 import io.quorate.agent.feature.backup.engine.BackupInfo.Details;
 import io.quorate.agent.feature.backup.engine.BackupInfo.References;
 import io.quorate.agent.os.InputLimit;
+import io.quorate.agent.postgres.backup.PgBackRestOutput;
 import io.quorate.agent.postgres.backup.StoredBackup;
 import io.quorate.agent.postgres.wal.WalNames;
 import io.quorate.agent.postgres.wal.WalSegments;
@@ -130,7 +131,7 @@ final class BackupInfoReader {
         for (JsonNode status : statuses) {
             if (!READABLE.contains(status.path("code").asInt())) {
                 throw new IOException("pgbackrest could not read the repository: "
-                        + status.path("message").asText().lines().findFirst().orElse(""));
+                        + PgBackRestOutput.cause(status.path("message").asText()));
             }
         }
     }

@@ -2,6 +2,7 @@ package io.quorate.agent.feature.backup.engine;
 
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.backup.BackupPlan;
+import io.quorate.agent.postgres.config.RepositoryTimeout;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -48,6 +49,7 @@ public final class BackupPlanValidation {
             return programProblem;
         }
         try {
+            new PgBackRest(context, plan).requireReachable(RepositoryTimeout.forFirstRequest(plan.timeout()));
             Optional<String> overridden = overriddenRepository(before, deadline);
             Optional<String> directoryProblem = overridden.isPresent() ? overridden : directoryProblem(deadline);
             return directoryProblem.isPresent() ? directoryProblem : stanzaProblem(deadline);
@@ -164,7 +166,9 @@ public final class BackupPlanValidation {
             return true;
         }
         try {
-            return new PgBackRest(context, previous).info(deadline).hasStanza();
+            PgBackRest tool = new PgBackRest(context, previous);
+            tool.requireReachable();
+            return tool.info(deadline).hasStanza();
         } catch (IOException | OperationFailed unreadable) {
             // Without the permission the primary raises an alarm that names the explicit command.
             return false;

@@ -51,6 +51,11 @@ public final class BackupVerification {
             throws IOException, OperationFailed, InterruptedException {
         PgBackRest tool = new PgBackRest(context, plan);
         try {
+            tool.requireReachable();
+        } catch (OperationFailed e) {
+            throw new VerificationNotPossible(String.valueOf(e.getMessage()));
+        }
+        try {
             new VerificationPreconditions(context, plan).require(phases, limit, deadline);
             return restoreAndCheck(plan, tool, phases, deadline);
         } catch (CorruptBackup | DamagedData | OperationNotStarted | VerificationNotPossible explained) {
@@ -67,6 +72,7 @@ public final class BackupVerification {
     private static void requireReadableRepository(PgBackRest tool, Deadline deadline)
             throws VerificationNotPossible, InterruptedException {
         try {
+            tool.requireReachable();
             BackupInfo unused = tool.infoOfExistingStanza(deadline);
         } catch (IOException | OperationFailed e) {
             throw new VerificationNotPossible(String.valueOf(e.getMessage()));

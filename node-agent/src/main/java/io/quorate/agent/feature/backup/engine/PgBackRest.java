@@ -4,6 +4,8 @@ import io.quorate.agent.feature.backup.model.StanzaMissing;
 import io.quorate.agent.os.OutputLines;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.backup.BackupPlan;
+import io.quorate.agent.postgres.backup.ObjectStoreProbe;
+import io.quorate.agent.postgres.backup.PgBackRestOutput;
 import io.quorate.agent.postgres.backup.StoredBackup;
 import io.quorate.agent.postgres.config.RepositoryTimeout;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -57,11 +59,6 @@ public final class PgBackRest {
     /** The exit codes for a wrong checksum, and for a file that cannot be decompressed, parsed or decrypted. */
     private static final Set<Integer> CORRUPT_FILE = Set.of(26, 29, 95);
 
-    /**
-     * Matches the current value in the help output. With several repositories, newer versions print one line for each.
-     */
-    private static final Pattern CURRENT_VALUE = Pattern.compile("(?m)^current:(?: |\\n +repo1: )(.+)$");
-
     private static final Pattern MANIFEST_REFERENCE = Pattern.compile("\"reference\":\"([^\"]+)\"");
     private static final int MAX_FILES_MARKED = 20;
     private static final String OUTPUT_PREFIX = "backups-";
@@ -82,6 +79,21 @@ public final class PgBackRest {
         // A restore clears the stanza's spool directory, which the archiver of the running server may be using.
         options.add("--spool-path=" + tablespaces + ".spool");
         return options;
+    }
+
+    /**
+     * Fails if the repository is an object store that cannot be used. Call this at the start of an operation. The later
+     * steps keep pgBackRest's retries, so that a short outage does not undo their work.
+     */
+    public void requireReachable() throws OperationFailed, InterruptedException {
+        requireReachable(RepositoryTimeout.forOneRequest(plan.timeout()));
+    }
+
+    void requireReachable(Duration limit) throws OperationFailed, InterruptedException {
+        Optional<String> failure = new ObjectStoreProbe(context, plan).failure(limit);
+        if (failure.isPresent()) {
+            throw new OperationNotStarted(failure.get());
+        }
     }
 
     /** Returns the contents of the repository. */
@@ -427,18 +439,10 @@ public final class PgBackRest {
             List<String> help = command(host, "help", List.of(command, name));
             ProgramRun run = execute("help", help, line -> {}, deadline);
             require("help", run);
-            return currentValue(run.output());
+            return PgBackRestOutput.currentValue(run.output());
         } catch (OperationFailed e) {
             throw new IOException("could not read pgBackRest's option " + name + ": " + e.getMessage(), e);
         }
-    }
-
-    static Optional<String> currentValue(String help) {
-        return CURRENT_VALUE
-                .matcher(help)
-                .results()
-                .map(found -> found.group(1).strip())
-                .findFirst();
     }
 
     /**

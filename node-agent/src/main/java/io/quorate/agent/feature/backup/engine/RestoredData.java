@@ -109,6 +109,7 @@ public final class RestoredData {
             throw new OperationNotStarted(point + " is in the future (the time on this node is "
                     + now.truncatedTo(ChronoUnit.SECONDS) + "); specify an earlier time, or latest");
         }
+        tool.requireReachable();
         BackupInfo info = tool.infoWithFileCheck(deadline);
         Optional<RecoveryPlanner.Running> running = present.isEmpty()
                 ? Optional.empty()

@@ -49,8 +49,9 @@ final class StanzaTakeover {
         this.context = context;
         this.plan = plan;
         this.use = use;
-        this.before =
-                use == StanzaUse.DRILL ? Optional.empty() : Optional.of(new PgBackRest(context, plan).info(deadline));
+        PgBackRest tool = new PgBackRest(context, plan);
+        tool.requireReachable();
+        this.before = use == StanzaUse.DRILL ? Optional.empty() : Optional.of(tool.info(deadline));
     }
 
     /** Returns true if the new cluster keeps the backup settings of the old one. */

@@ -2,6 +2,7 @@ package io.quorate.agent.feature.backup.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.postgres.backup.PgBackRestOutput;
 import io.quorate.agent.postgres.backup.StoredBackup;
 import java.time.Duration;
 import java.time.Instant;
@@ -45,11 +46,13 @@ class RetentionTest {
 
     @Test
     void the_configured_value_of_the_first_repository_is_read_from_the_help() {
-        assertThat(PgBackRest.currentValue("Text.\n\ncurrent: 3\ndefault: 1\n")).contains("3");
-        assertThat(PgBackRest.currentValue("Text.\n\ncurrent:\n  repo1: 3\n  repo2: 5\n"))
+        assertThat(PgBackRestOutput.currentValue("Text.\n\ncurrent: 3\ndefault: 1\n"))
                 .contains("3");
-        assertThat(PgBackRest.currentValue("Text.\n\ncurrent:\n  repo2: 5\n")).isEmpty();
-        assertThat(PgBackRest.currentValue("The current: text.\n\ndefault: 1\n"))
+        assertThat(PgBackRestOutput.currentValue("Text.\n\ncurrent:\n  repo1: 3\n  repo2: 5\n"))
+                .contains("3");
+        assertThat(PgBackRestOutput.currentValue("Text.\n\ncurrent:\n  repo2: 5\n"))
+                .isEmpty();
+        assertThat(PgBackRestOutput.currentValue("The current: text.\n\ndefault: 1\n"))
                 .isEmpty();
     }
 }
