@@ -71,7 +71,7 @@ class ObjectStoreOutageIT {
                 "both nodes raise both alarms",
                 Duration.ofSeconds(100),
                 () -> nodesWith(STUCK).size() == 2 && nodesWith(UNAVAILABLE).size() == 2);
-        assertThat(problems()).contains("archive_command hangs; could not read " + STORE, "unable to connect");
+        assertThat(problems()).contains("archive_command hangs; could not read " + STORE, "Connection refused");
         assertThat(cluster.run("clusterctl", "check", "archive").stdout())
                 .contains("CRITICAL", "standby: the primary archives");
         sampleUntil(() -> hasLasted(120));

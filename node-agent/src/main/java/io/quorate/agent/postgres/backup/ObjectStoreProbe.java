@@ -15,10 +15,11 @@ import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Pattern;
 
 /**
- * Finds out within seconds why an object store cannot be used. pgBackRest retries silently for about four times its
- * {@code io-timeout}, which is four minutes by default, before it reports even a refused connection.
+ * Finds out within seconds why an object store cannot be used. pgBackRest retries silently for up to ten times its
+ * {@code io-timeout}, which is ten minutes by default, before it reports even a refused connection.
  *
  * <p>The probe requests one file that does not exist. If that takes long, it sends a second request with a short
  * {@code io-timeout} to learn the error. A timeout of the second request proves nothing, because the store may be slow.
@@ -33,6 +34,11 @@ public final class ObjectStoreProbe {
 
     /** The exit code of {@code repo-get --ignore-missing} for a file that does not exist. */
     private static final int MISSING = 1;
+
+    private static final int INVALID_OPTION = 32;
+
+    /** Matches a timeout in any attempt. A host can have one address that refuses connections, and another that is slow. */
+    private static final Pattern TIMEOUT = Pattern.compile("timeout (after|connecting)");
 
     private static final String ERROR_START = "ERROR: ";
 
@@ -64,14 +70,15 @@ public final class ObjectStoreProbe {
         try {
             Optional<String> timeout = Optional.empty();
             if (!finishesSoon(first)) {
-                ProgramRun second = request(List.of("--io-timeout=1"), SECOND_REQUEST);
+                ProgramRun second = impatientRequest();
                 if (isAnswered(second)) {
                     return Optional.empty();
                 }
-                Optional<String> error = second.isTimedOut() ? Optional.empty() : Optional.of(cause(second));
-                timeout = error.filter(text -> text.contains("timeout"));
-                if (error.isPresent() && timeout.isEmpty() && !first.isDone()) {
-                    return error;
+                boolean hasError = !second.isTimedOut() && second.exitCode() != INVALID_OPTION;
+                if (hasError && TIMEOUT.matcher(second.output()).find()) {
+                    timeout = Optional.of(cause(second));
+                } else if (hasError && !first.isDone()) {
+                    return Optional.of(cause(second));
                 }
             }
             ProgramRun run = first.get();
@@ -84,6 +91,12 @@ public final class ObjectStoreProbe {
         } finally {
             first.cancel(true);
         }
+    }
+
+    /** Sends a request that fails within about 5 s. Newer versions of pgBackRest need a unit, and older ones reject it. */
+    private ProgramRun impatientRequest() throws OperationFailed, InterruptedException {
+        ProgramRun run = request(List.of("--io-timeout=500ms"), SECOND_REQUEST);
+        return run.exitCode() == INVALID_OPTION ? request(List.of("--io-timeout=0.5"), SECOND_REQUEST) : run;
     }
 
     private static boolean finishesSoon(FutureTask<ProgramRun> request)

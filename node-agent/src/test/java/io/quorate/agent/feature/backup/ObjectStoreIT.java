@@ -81,7 +81,7 @@ class ObjectStoreIT {
         store.freeze();
         assertThat(errorWith("", "")).contains(STORE, "no answer within 10", "waiting for read", "repository.timeout");
         store.stop();
-        assertThat(errorWith("", "")).contains(STORE, "unable to connect to 'localhost:" + store.port());
+        assertThat(errorWith("", "")).contains(STORE, "localhost:" + store.port(), "Connection refused");
     }
 
     @Test
