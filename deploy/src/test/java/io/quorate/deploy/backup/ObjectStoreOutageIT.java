@@ -45,7 +45,7 @@ class ObjectStoreOutageIT {
     void start() throws IOException {
         folder = ServerAccount.newDirectory(Path.of(System.getProperty("java.io.tmpdir", "/tmp")));
         store = new S3Server(ServerAccount.newDirectory(folder));
-        cluster = LocalCluster.up(2, BackupRepository.LONG_LEASE);
+        cluster = LocalCluster.up(3, BackupRepository.LONG_LEASE);
         cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
     }
 
@@ -68,9 +68,9 @@ class ObjectStoreOutageIT {
         outageStart = System.nanoTime();
         write();
         cluster.awaitThat(
-                "both nodes raise both alarms",
+                "all nodes raise both alarms",
                 Duration.ofSeconds(100),
-                () -> nodesWith(STUCK).size() == 2 && nodesWith(UNAVAILABLE).size() == 2);
+                () -> nodesWith(STUCK).size() == 3 && nodesWith(UNAVAILABLE).size() == 3);
         assertThat(problems()).contains("archive_command hangs; could not read " + STORE, "Connection refused");
         assertThat(cluster.run("clusterctl", "check", "archive").stdout())
                 .contains("CRITICAL", "standby: the primary archives");
@@ -90,7 +90,7 @@ class ObjectStoreOutageIT {
         String second = primary();
         cluster.restartAgent(second);
         await().during(Duration.ofSeconds(30)).atMost(LONG).until(() -> {
-            assertThat(nodesWith(STUCK)).contains(first);
+            assertThat(nodesWith(STUCK)).containsAll(cluster.dataNamesExcept(second));
             return true;
         });
         write();
@@ -131,11 +131,11 @@ class ObjectStoreOutageIT {
                 () -> cluster.status().json().path("backups").hasNonNull("backup_age_ms"));
     }
 
-    /** Checks repeatedly that both nodes export both alarms, and that the status shows the stall and names the store. */
+    /** Checks repeatedly that all nodes export both alarms, and that the status shows the stall and names the store. */
     private void sampleUntil(BooleanSupplier isOver) {
         await().atMost(LONG).pollInterval(Duration.ofSeconds(1)).until(() -> {
-            assertThat(nodesWith(STUCK)).hasSize(2);
-            assertThat(nodesWith(UNAVAILABLE)).hasSize(2);
+            assertThat(nodesWith(STUCK)).hasSize(3);
+            assertThat(nodesWith(UNAVAILABLE)).hasSize(3);
             assertThat(problems())
                     .contains("WAL archiving is stuck", STORE)
                     .doesNotContain(S3Server.KEY, S3Server.SECRET);
