@@ -1,9 +1,11 @@
 package io.quorate.agent.core.decision.operator;
 
 import io.quorate.agent.core.decision.Candidacy;
+import io.quorate.agent.core.decision.CatchUpTime;
 import io.quorate.agent.core.decision.Degradation;
 import io.quorate.agent.core.decision.GivingWay;
 import io.quorate.agent.core.decision.PortEvidence;
+import io.quorate.agent.core.decision.Unfitness;
 import io.quorate.agent.core.observation.ClusterView;
 import io.quorate.agent.core.observation.DiskWork;
 import io.quorate.agent.core.observation.Latencies;
@@ -12,6 +14,7 @@ import io.quorate.agent.core.observation.NodeView;
 import io.quorate.agent.core.observation.PortReport;
 import io.quorate.agent.core.observation.ServerProcess;
 import io.quorate.agent.core.observation.ServerVersion;
+import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.NodeId;
 import java.util.Optional;
@@ -86,11 +89,29 @@ public final class DefectiveDisk {
                 .or(() -> ClusterConditions.when(
                         !PortEvidence.answersLocally(view, primary), "the primary is overloaded"))
                 .or(() -> logicalSlot(view, primary))
-                // The WAL positions at the moment of the kill decide which candidate is elected.
                 .or(() -> election.candidates().stream()
                         .flatMap(each -> SlotProtection.obstacle(view, each.node()).stream())
                         .findFirst())
-                .or(() -> ClusterConditions.when(!hasSuccessor, "no fast standby is certain to be elected"));
+                .or(() -> ClusterConditions.when(!hasSuccessor, "no fast standby is certain to be elected"))
+                .or(() -> election.candidates().stream()
+                        .map(Promise::node)
+                        .filter(node -> !isPassedOver(view, election, node))
+                        .flatMap(node -> obstacleIfElected(view, node).stream())
+                        .findFirst());
+    }
+
+    /** Returns true if a better standby is elected, whatever their WAL positions are at the moment of the kill. */
+    private static boolean isPassedOver(ClusterView view, Candidacy election, NodeId node) {
+        boolean isImpaired =
+                PortEvidence.seemsBlocked(view, node) || Unfitness.in(view).isLessFit(node);
+        return election.isLastResort(node) || (isImpaired && Candidacy.isNotNeeded(view.state(), node));
+    }
+
+    private static Optional<String> obstacleIfElected(ClusterView view, NodeId node) {
+        return ClusterConditions.when(
+                        !isGoodSuccessor(view, node),
+                        node + " could be elected, and is not known to be fast and healthy")
+                .or(() -> CatchUpTime.obstacle(view, node));
     }
 
     private static Optional<String> logicalSlot(ClusterView view, NodeId primary) {
@@ -111,6 +132,7 @@ public final class DefectiveDisk {
         return isReachable
                 && isFast
                 && DiskSwitchover.isSound(view, next)
+                && !Unfitness.in(view).isLessFit(next)
                 && DegradedSwitchover.hasFastStandbys(view, next);
     }
 }

@@ -6,11 +6,15 @@ import static io.quorate.agent.core.decision.operator.TestCluster.C;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.core.observation.ClusterView;
+import io.quorate.agent.core.observation.Defect;
 import io.quorate.agent.core.observation.DiskWork;
+import io.quorate.agent.core.observation.Fitness;
+import io.quorate.agent.core.observation.HealthCondition;
 import io.quorate.agent.core.observation.HealthReport;
 import io.quorate.agent.core.observation.Latencies;
 import io.quorate.agent.core.observation.Latency;
 import io.quorate.agent.core.observation.LatencyMeter;
+import io.quorate.agent.core.observation.NodeStatus;
 import io.quorate.agent.core.observation.PortReport;
 import io.quorate.agent.core.observation.SlotReport;
 import io.quorate.agent.core.observation.Workload;
@@ -74,6 +78,48 @@ final class DegradedNodeTest {
     @Test
     void the_operator_decides_if_no_standby_is_fast_in_itself() {
         assertManual(disks(4000, 600, 600), "no fast standby");
+    }
+
+    @Test
+    void the_operator_decides_if_a_slow_standby_could_be_elected() {
+        NodeId slow = new NodeId("node-d");
+        TestCluster cluster =
+                disks(1000, 2, 2).member(slow.name(), MemberKind.DATA, 10).reports(node(slow, 900, Map.of()));
+
+        assertManual(cluster, "node-d could be elected");
+        assertThat(DefectiveDisk.obstacle(
+                        cluster.member(slow.name(), MemberKind.DATA, 0).view(), A))
+                .isEmpty();
+    }
+
+    @Test
+    void the_operator_decides_if_a_damaged_standby_could_be_elected() {
+        TestCluster cluster = disks(1000, 2, 2).reports(withHealth(C, Fitness.UNKNOWN, HealthCondition.DATA_DAMAGED));
+
+        assertManual(cluster, "node-c could be elected");
+    }
+
+    @Test
+    void the_operator_decides_while_an_unfit_standby_is_synchronous() {
+        Fitness unfit = Fitness.UNKNOWN.and(
+                List.of(new Defect(Defect.Kind.VOLUME, "/mnt/ts", "", "/mnt/ts is empty", "mount /mnt/ts")));
+        TestCluster cluster = disks(1000, 2, 2).reports(withHealth(C, unfit));
+
+        assertManual(cluster, "node-c could be elected");
+        assertThat(DefectiveDisk.obstacle(
+                        cluster.sync(TestCluster.established(B)).view(), A))
+                .isEmpty();
+    }
+
+    @Test
+    void the_operator_decides_while_the_standbys_have_much_to_replay() {
+        long end = 10L << 30;
+        TestCluster cluster = disks(1000, 2, 2).reports(node(A, 1000, Map.of()).position(5, end));
+        for (NodeId standby : List.of(B, C)) {
+            cluster.reports(node(standby, 2, Map.of()).position(5, end).replayed(10_000));
+        }
+
+        assertManual(cluster, "MB to replay");
     }
 
     @Test
@@ -246,6 +292,15 @@ final class DegradedNodeTest {
         Map<NodeId, Latency> links = new TreeMap<>();
         delays.forEach((to, millis) -> links.put(to, steady(millis, millis / 10)));
         return measured(node, flushMs, links);
+    }
+
+    private static StatusBuilder withHealth(NodeId node, Fitness fitness, HealthCondition... conditions) {
+        StatusBuilder status = node(node, 2, Map.of());
+        Latencies latencies = status.build().remarks().health().orElseThrow().latencies();
+        NodeStatus built = status.health(fitness, conditions).build();
+        return status.remarks(
+                built.withHealth(built.remarks().health().orElseThrow().withLatencies(latencies))
+                        .remarks());
     }
 
     private static StatusBuilder measured(NodeId node, int flushMs, Map<NodeId, Latency> links) {
