@@ -47,11 +47,11 @@ public final class WorkloadMeter {
     private static DiskWork work(Span<DiskCounters> span, boolean flushesCompleteSlowly) {
         long operations = span.perSecond(DiskCounters::operations);
         long bytes = span.perSecond(DiskCounters::bytes);
-        if (span.first().isThrottled() || span.last().isThrottled()) {
-            return new DiskWork(DiskWork.Verdict.THROTTLED, operations, bytes);
-        }
         if (operations >= IDLE_OPERATIONS_PER_SECOND || bytes >= IDLE_BYTES_PER_SECOND) {
             return new DiskWork(DiskWork.Verdict.SATURATED, operations, bytes);
+        }
+        if (span.first().isThrottled() || span.last().isThrottled()) {
+            return new DiskWork(DiskWork.Verdict.THROTTLED, operations, bytes);
         }
         long requests = span.last().operations() - span.first().operations();
         long requestMs = span.last().requestMs() - span.first().requestMs();

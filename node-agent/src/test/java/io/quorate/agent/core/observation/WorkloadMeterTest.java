@@ -23,7 +23,8 @@ class WorkloadMeterTest {
         "a probe that waits for CPU or memory,  5,   40000,    2,   true,  false, INCONCLUSIVE",
         "a frozen file system,                  0,   0,        0,   true,  false, INCONCLUSIVE",
         "flushes that do not complete,          5,   40000,    400, false, false, INCONCLUSIVE",
-        "a control group,                       5,   40000,    400, true,  true,  THROTTLED"
+        "a control group,                       5,   40000,    400, true,  true,  THROTTLED",
+        "load at the limit of a control group,  500, 4096000,  1,   true,  true,  SATURATED"
     })
     void only_slow_requests_on_idle_disks_are_a_defect(
             String name,
