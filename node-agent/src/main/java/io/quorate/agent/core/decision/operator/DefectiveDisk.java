@@ -74,9 +74,6 @@ public final class DefectiveDisk {
             return Optional.of("it could lose commits with durability async");
         }
         Optional<PortReport> own = view.fresh(primary).flatMap(NodeStatus::ports);
-        if (own.flatMap(PortReport::gaveWayForDisk).isPresent()) {
-            return Optional.of("the last one was less than an hour ago");
-        }
         if (own.flatMap(PortReport::gaveWay).isPresent()) {
             return Optional.of("a blocked port caused one less than 10 minutes ago");
         }

@@ -5,6 +5,8 @@ import io.quorate.agent.core.decision.Eligibility;
 import io.quorate.agent.core.decision.PortEvidence;
 import io.quorate.agent.core.decision.sync.SiteSelection;
 import io.quorate.agent.core.observation.ClusterView;
+import io.quorate.agent.core.observation.NodeStatus;
+import io.quorate.agent.core.observation.PortReport;
 import io.quorate.agent.core.observation.Workload;
 import io.quorate.common.OperationKind;
 import io.quorate.common.ProblemCode;
@@ -97,6 +99,11 @@ public final class DegradedSwitchover {
         }
         if (view.state().pause().blocksLeaseChanges()) {
             return Optional.of("the cluster is paused");
+        }
+        // A coordinator of an earlier version does not flag that failover in the promotion history.
+        Optional<PortReport> own = view.fresh(primary).flatMap(NodeStatus::ports);
+        if (own.flatMap(PortReport::gaveWayForDisk).isPresent()) {
+            return Optional.of("the last one was less than an hour ago");
         }
         Optional<NodeId> successor = successor(view, primary);
         if (successor.isEmpty()) {

@@ -20,6 +20,7 @@ import io.quorate.agent.core.observation.SlotReport;
 import io.quorate.agent.core.observation.Workload;
 import io.quorate.agent.network.peer.StatusBuilder;
 import io.quorate.consensus.model.ClusterSettings;
+import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.MemberKind;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PauseState;
@@ -120,6 +121,18 @@ final class DegradedNodeTest {
         }
 
         assertManual(cluster, "MB to replay");
+    }
+
+    @Test
+    void a_bad_link_does_not_move_the_primary_within_an_hour_of_a_failover_that_the_history_does_not_flag() {
+        Optional<PortReport.GaveWay> earlier = Optional.of(new PortReport.GaveWay(new Epoch(6), Duration.ofMinutes(5)));
+        TestCluster cluster = disks(2, 2, 2)
+                .reports(node(A, 2, Map.of())
+                        .ports(new PortReport(Set.of(B, C), Set.of(), true, false, 0, 0, Optional.empty(), earlier)))
+                .reports(node(B, 2, Map.of(A, 400, C, 1)))
+                .reports(node(C, 2, Map.of(A, 400, B, 1)));
+
+        assertManual(cluster, "less than an hour ago");
     }
 
     @Test
