@@ -1,8 +1,11 @@
 package io.quorate.client;
 
+import io.quorate.common.FailureText;
 import io.quorate.common.LocalApi;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.URI;
+import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,11 +36,21 @@ record StoredAddresses(Path file) {
                     .map(line -> List.of(line.split(" ", -1)))
                     .filter(words -> words.size() > 1 && words.get(0).equals(host))
                     .map(words -> words.get(1))
+                    .filter(StoredAddresses::isWellFormed)
                     .findFirst();
         } catch (IOException notStored) {
             // The members have IP addresses, or this user may not read the file. A failed lookup is then reported as
             // such.
             return Optional.empty();
+        }
+    }
+
+    /** Returns false for the content of a damaged line, which gRPC would reject with an exception. */
+    private static boolean isWellFormed(String address) {
+        try {
+            return FailureText.isIpAddress(address) && new URI(null, address, null, null).getHost() != null;
+        } catch (URISyntaxException damaged) {
+            return false;
         }
     }
 

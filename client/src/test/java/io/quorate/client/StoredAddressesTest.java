@@ -35,6 +35,19 @@ class StoredAddressesTest {
         }
     }
 
+    @Test
+    void a_damaged_line_is_skipped() throws IOException {
+        try (FakeAgent agent = new FakeAgent()) {
+            agent.service().status(FakeClusterService.with(Statuses.healthy().build()));
+            Files.writeString(
+                    state.resolve(LocalApi.ADDRESSES_FILE),
+                    HOST + " 127.\0\0\n" + HOST + " " + agent.endpoint().host() + "\n");
+
+            assertThat(status(new Endpoint(HOST, agent.endpoint().port())).obstacle())
+                    .isEmpty();
+        }
+    }
+
     /** No agent listens on the socket, so the client falls back to a direct connection. */
     private Outcome<ClusterStatus> status(Endpoint endpoint) throws IOException {
         Path socket = Files.createDirectories(state.resolve("tls")).resolve(LocalApi.SOCKET_FILE);
