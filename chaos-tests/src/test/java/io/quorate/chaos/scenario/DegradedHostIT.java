@@ -39,6 +39,9 @@ class DegradedHostIT {
     private static final Duration LONGEST_SLOWNESS = Duration.ofSeconds(90);
     private static final Nemesis BLOCKED_PORT = Nemeses.named("the primary's PostgreSQL port is cut off");
 
+    /** The lab slows a disk down with a control group, for which Quorate only warns. */
+    private static final Nemesis THROTTLED_DISK = Nemeses.named("the primary's data disk is slow");
+
     private final long seed = ChaosSeed.get();
     private final Tier tier = new Tier();
 
@@ -93,7 +96,8 @@ class DegradedHostIT {
             assertThat(epochs).as("the primary keeps its epoch").isOne();
         } else if (plan.strikes().get(0).nemesis().equals(new AfterCheckpoint(BLOCKED_PORT))) {
             assertMovedWithin(run, fault, LONGEST_OUTAGE);
-        } else if (plan.shape().equals(Shape.THREE)) {
+        } else if (plan.shape().equals(Shape.THREE)
+                && !plan.strikes().get(0).nemesis().equals(new AfterCheckpoint(THROTTLED_DISK))) {
             assertMovedWithin(run, fault, LONGEST_SLOWNESS);
         }
     }

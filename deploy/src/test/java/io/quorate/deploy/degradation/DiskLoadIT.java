@@ -112,10 +112,16 @@ class DiskLoadIT {
         try (NodeDisks disks = new NodeDisks(SHAPE.names(), Layout.DATA);
                 NetworkedCluster cluster = NetworkedCluster.up(SHAPE, disks)) {
             String primary = createTable(cluster);
-            for (Load load : Load.values()) {
+            for (Load load : loads()) {
                 saturate(cluster, disks, primary, iops, load);
             }
         }
+    }
+
+    private static List<Load> loads() {
+        return Stream.of(Load.values())
+                .filter(load -> System.getProperty("disk.loads", load.name()).contains(load.name()))
+                .toList();
     }
 
     static Stream<Integer> limits() {
@@ -175,6 +181,9 @@ class DiskLoadIT {
         disks.limitAll(0);
         System.out.printf("RESULT %s at %d IOPS for %d s: %s; problems: %s%n", load, iops, seconds, watch, warning);
         assertUnchanged(cluster, primary);
+        assertThat(Files.readString(cluster.node(primary).resolve("log/agent.log")))
+                .as("a saturated disk does not count as hung")
+                .doesNotContain("cannot flush WAL");
         assertThat(Files.readString(log))
                 .as("the load has run without an error")
                 .doesNotContain("error");

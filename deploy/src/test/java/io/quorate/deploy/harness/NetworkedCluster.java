@@ -204,7 +204,7 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
         for (String name : shape.names()) {
             String directories = node(name) + "/log " + node(name) + "/lease";
             succeed(ServerAccount.command(List.of("sh", "-c", "umask 077 && mkdir -p " + directories)));
-            disks.ifPresent(own -> own.link(name, node(name)));
+            disks.ifPresent(own -> own.linkState(name, node(name).resolve("state")));
             Files.writeString(
                     node(name).resolve("quorate-agent.yaml"), yaml(name) + (isEager ? "eager_failover: true\n" : ""));
         }
@@ -216,7 +216,9 @@ public final class NetworkedCluster implements ObservedCluster, AutoCloseable {
     private String yaml(String name) {
         StringBuilder text = new StringBuilder("cluster: cut\nnode: " + name + "\n");
         text.append("state_directory: " + node(name).resolve("state") + "\n");
-        text.append("raft_directory: " + node(name).resolve("raft") + "\n");
+        Path raft =
+                disks.flatMap(own -> own.raftDirectory(name)).orElse(node(name).resolve("raft"));
+        text.append("raft_directory: " + raft + "\n");
         text.append("lease_directory: " + node(name).resolve("lease") + "\n");
         text.append("secrets_directory: " + home.secrets() + "\npeers:\n");
         for (String peer : shape.names()) {

@@ -134,12 +134,15 @@ public final class NodeDisks implements AutoCloseable {
         return Stream.concat(Stream.of(volume(node)), walVolume(node).stream()).toList();
     }
 
-    /** Links the agent's directories to the device, if the layout keeps them there. */
-    void link(String node, Path home) {
-        for (String name : layout == Layout.DATA_STATE_AND_RAFT ? List.of("state", "raft") : List.<String>of()) {
-            Path target = volume(node).resolve(name);
-            run("install -d -m 700 -o " + ServerAccount.name() + " " + target + " && ln -s " + target + " "
-                    + home.resolve(name));
+    Optional<Path> raftDirectory(String node) {
+        return Optional.of(volume(node).resolve("raft")).filter(path -> layout == Layout.DATA_STATE_AND_RAFT);
+    }
+
+    /** Links the state directory to the device, if the layout keeps it there. */
+    void linkState(String node, Path link) {
+        if (layout == Layout.DATA_STATE_AND_RAFT) {
+            Path target = volume(node).resolve("state");
+            run("install -d -m 700 -o " + ServerAccount.name() + " " + target + " && ln -s " + target + " " + link);
         }
     }
 
