@@ -1,5 +1,6 @@
 package io.quorate.agent.core.loop;
 
+import io.quorate.agent.core.decision.Fact;
 import io.quorate.agent.core.decision.NodeAction;
 import io.quorate.agent.core.decision.NodeDecision;
 import io.quorate.agent.core.decision.NodeFacts;
@@ -34,6 +35,8 @@ final class DecisionReporter {
     void report(ClusterState state, NodeFacts facts, NodeDecision decision) {
         boolean isRoutine = switch (decision.action()) {
             case WAIT, RENEW, KEEP_SLOTS, ASK_UPSTREAM -> true;
+            // Killed processes that still wait for a slow disk look like a hung server, which is not why it was killed.
+            case KILL_SERVER -> facts.is(Fact.GIVING_WAY);
             default -> false;
         };
         String ruleId = isRoutine ? lastRule : decision.ruleId();
