@@ -7,8 +7,8 @@ import java.time.Duration;
  *
  * @param postmaster whether the postmaster can run at all
  * @param processes what the postmaster and its children are doing
- * @param isWalDiskWriting true if the device that holds {@code pg_wal} completes writes
- * @param isDataDiskWriting true if the device that holds the data directory completes writes
+ * @param isWalDiskWriting true if the device that holds {@code pg_wal} works through its queue
+ * @param isDataDiskWriting true if the device that holds the data directory works through its queue
  */
 record Activity(State postmaster, Processes processes, boolean isWalDiskWriting, boolean isDataDiskWriting) {
 

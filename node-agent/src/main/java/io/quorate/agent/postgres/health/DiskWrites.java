@@ -8,24 +8,25 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Determines whether a block device completes writes. When a flush waits in the device's queue behind a checkpoint, no process of the server
- * does anything, and only the device shows that the queue moves (Linux, Documentation/block/stat.rst). Not thread-safe.
+ * Determines whether the writes of a block device advance in its queue. When a flush waits there behind a checkpoint or the read-ahead of a
+ * sequential scan, only the device shows that the queue moves (Linux, Documentation/block/stat.rst). Not thread-safe.
  */
 final class DiskWrites {
     /**
-     * The write rate that counts as busy. A saturated device is faster than this, and logs that other programs write to
+     * The transfer rate that counts as busy. A saturated device is faster than this, and logs that other programs write to
      * the same device are slower.
      */
     private static final long MIN_BYTES_PER_SECOND = 512 << 10;
 
     /**
-     * The number of consecutive busy intervals required. A saturated device writes continuously, whereas a single burst
+     * The number of consecutive busy intervals required. A saturated device works continuously, whereas a single burst
      * by another program does not count.
      */
     private static final int INTERVALS = 2;
 
     private static final Duration MIN_INTERVAL = Duration.ofMillis(400);
     private static final Duration MAX_INTERVAL = Duration.ofSeconds(5);
+    private static final int SECTORS_READ = 2;
     private static final int SECTORS_WRITTEN = 6;
     private static final int SECTOR_BYTES = 512;
 
@@ -72,11 +73,11 @@ final class DiskWrites {
         return busyIntervals >= INTERVALS;
     }
 
-    /** Returns the number of sectors written, or empty if the device has disappeared. */
+    /** Returns the number of sectors read and written, or empty if the device has disappeared. */
     private OptionalLong read() {
         try {
-            return OptionalLong.of(
-                    Long.parseLong(Files.readString(statistics).strip().split("\\s+", -1)[SECTORS_WRITTEN]));
+            String[] fields = Files.readString(statistics).strip().split("\\s+", -1);
+            return OptionalLong.of(Long.parseLong(fields[SECTORS_READ]) + Long.parseLong(fields[SECTORS_WRITTEN]));
         } catch (IOException gone) {
             return OptionalLong.empty();
         }

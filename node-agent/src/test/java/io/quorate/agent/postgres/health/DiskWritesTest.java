@@ -14,6 +14,8 @@ class DiskWritesTest {
     @TempDir
     Path directory;
 
+    private long kilobytesRead = 100;
+
     @Test
     void sustained_writes_count_until_they_stop() throws IOException {
         assertThat(afterWriting(0, 15_000, 15_000, 15_000, 0)).containsExactly(false, false, true, true, false);
@@ -22,6 +24,12 @@ class DiskWritesTest {
     @Test
     void a_burst_or_a_trickle_of_writes_does_not_count() throws IOException {
         assertThat(afterWriting(0, 50_000, 100, 100, 100)).containsOnly(false);
+    }
+
+    @Test
+    void sustained_reads_count_because_a_flush_waits_behind_them() throws IOException {
+        kilobytesRead = 3000;
+        assertThat(afterWriting(0, 0, 0)).containsExactly(false, false, true);
     }
 
     @Test
@@ -38,7 +46,8 @@ class DiskWritesTest {
         for (int second = 0; second < kilobytes.length; second++) {
             sectors += 2L * kilobytes[second];
             Files.writeString(
-                    statistics, "   10  0  " + (second * 99_999) + "  5  20  0  " + sectors + "  7  0  9  12\n");
+                    statistics,
+                    "   10  0  " + (2 * second * kilobytesRead) + "  5  20  0  " + sectors + "  7  0  9  12\n");
             verdicts.add(disk.isWriting(second * 1_000_000_000L));
         }
         return verdicts;
