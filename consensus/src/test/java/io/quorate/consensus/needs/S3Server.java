@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.quorate.consensus.ports.FreePorts;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -97,7 +98,7 @@ public final class S3Server implements AutoCloseable {
                 .atMost(Duration.ofMinutes(2))
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> {
-                    new Socket(LOOPBACK, port()).close();
+                    new Socket(InetAddress.getLoopbackAddress(), port()).close();
                     return client.send(put, HttpResponse.BodyHandlers.discarding())
                                     .statusCode()
                             == 201;

@@ -1,7 +1,6 @@
 package io.quorate.agent.postgres.fitness;
 
 import io.quorate.agent.core.observation.Defect;
-import io.quorate.agent.core.observation.Defect.Key;
 import io.quorate.agent.core.observation.Defect.Kind;
 import io.quorate.agent.core.observation.Fitness;
 import java.util.HashMap;
@@ -15,15 +14,15 @@ import java.util.TreeMap;
 /** Compares what the databases need with what the host has. Each cause gives one defect, which names the first database added. */
 final class Findings {
 
-    private static final Key ARCHITECTURE = new Key(Kind.ARCHITECTURE, "architecture");
+    private static final Defect.Key ARCHITECTURE = new Defect.Key(Kind.ARCHITECTURE, "architecture");
 
     private final HostLocales locales;
     private final Map<NeededFile, String> fileFaults;
 
-    private final Map<Key, Defect> defects = new HashMap<>();
-    private final Map<Key, Set<String>> affected = new HashMap<>();
-    private final Set<Key> satisfied = new HashSet<>();
-    private final Set<Key> undecided = new HashSet<>();
+    private final Map<Defect.Key, Defect> defects = new HashMap<>();
+    private final Map<Defect.Key, Set<String>> affected = new HashMap<>();
+    private final Set<Defect.Key> satisfied = new HashSet<>();
+    private final Set<Defect.Key> undecided = new HashSet<>();
     private final Map<String, String> versions = new TreeMap<>();
 
     /** Creates an empty result, given the fault of each needed file that has one. */
@@ -47,10 +46,10 @@ final class Findings {
                 "a new session in database \"" + name + "\" fails: " + fault.text(),
                 "restore the files or their permissions, or rebuild this node as a standby with clusterctl reinit")));
         if (state.isAccessible()) {
-            satisfied.add(new Key(Kind.DATABASE, name));
+            satisfied.add(new Defect.Key(Kind.DATABASE, name));
         }
         if (!state.isAccessible()) {
-            database.locales().forEach(locale -> undecided.add(new Key(Kind.LOCALE, locale.requirement())));
+            database.locales().forEach(locale -> undecided.add(new Defect.Key(Kind.LOCALE, locale.requirement())));
         }
         database.locales().forEach(locale -> addLocale(locale, name));
         for (NeededFile file : state.needs().files()) {
@@ -83,7 +82,7 @@ final class Findings {
 
     void addLocale(SortLocale locale, String database) {
         if (!locales.isMissing(locale)) {
-            satisfied.add(new Key(Kind.LOCALE, locale.requirement()));
+            satisfied.add(new Defect.Key(Kind.LOCALE, locale.requirement()));
             return;
         }
         add(
@@ -107,7 +106,7 @@ final class Findings {
             return;
         }
         if (actual.equals(collation.version())) {
-            satisfied.add(new Key(Kind.COLLATION, locale.subject()));
+            satisfied.add(new Defect.Key(Kind.COLLATION, locale.subject()));
             return;
         }
         versions.put(locale.subject(), actual.get());
@@ -131,11 +130,11 @@ final class Findings {
     }
 
     /** Returns true if the data or the configuration needs the subject, and this host provides it. */
-    boolean refutes(Key key) {
+    boolean refutes(Defect.Key key) {
         return satisfied.contains(key) && !mayHave(key);
     }
 
-    boolean mayHave(Key key) {
+    boolean mayHave(Defect.Key key) {
         return defects.containsKey(key) || undecided.contains(key);
     }
 
@@ -146,12 +145,12 @@ final class Findings {
         return names;
     }
 
-    Fitness toFitness(boolean isChecked, Set<Key> refuted, Optional<String> architecture) {
-        Map<Key, String> platform = new HashMap<>();
+    Fitness toFitness(boolean isChecked, Set<Defect.Key> refuted, Optional<String> architecture) {
+        Map<Defect.Key, String> platform = new HashMap<>();
         architecture.ifPresent(name -> platform.put(ARCHITECTURE, name));
         versions.entrySet().stream()
                 .limit(Fitness.MAX_DEFECTS)
-                .forEach(entry -> platform.put(new Key(Kind.COLLATION, entry.getKey()), entry.getValue()));
+                .forEach(entry -> platform.put(new Defect.Key(Kind.COLLATION, entry.getKey()), entry.getValue()));
         List<Defect> all = defects.values().stream().map(this::withCount).toList();
         return new Fitness(isChecked, all, refuted, platform);
     }

@@ -30,6 +30,7 @@ class NeededVolumesIT {
     void createData(@TempDir Path directory) throws IOException, InterruptedException {
         home = directory.toRealPath();
         point = Files.createDirectory(home.resolve("mount point"));
+        files = new ServerFiles(home.resolve("data"), home.resolve("state"));
         Files.createDirectory(home.resolve("disk"));
         mount("disk");
     }

@@ -9,7 +9,6 @@ import static io.quorate.agent.core.observation.Defect.Kind.SESSIONS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.core.observation.Defect;
-import io.quorate.agent.core.observation.Defect.Key;
 import io.quorate.agent.core.observation.Fitness;
 import io.quorate.agent.core.observation.Fitness.Verdict;
 import io.quorate.agent.core.observation.HealthCondition;
@@ -76,7 +75,7 @@ class FitnessCheckIT {
 
     private Defect onlyDefectAfter(int seconds, Defect.Kind kind, String subject) {
         List<Defect> defects = after(seconds).defects();
-        assertThat(defects).extracting(Defect::key).containsExactly(new Key(kind, subject));
+        assertThat(defects).extracting(Defect::key).containsExactly(new Defect.Key(kind, subject));
         return defects.get(0);
     }
 
@@ -188,7 +187,7 @@ class FitnessCheckIT {
             throws IOException, InterruptedException {
         install("custom");
         needLibrary("appdb", "custom");
-        assertThat(recheck().has(new Key(LIBRARY, "custom"))).isTrue();
+        assertThat(recheck().has(new Defect.Key(LIBRARY, "custom"))).isTrue();
 
         for (String target : List.of("DATABASE appdb", "ROLE app", "SYSTEM")) {
             a.execute("ALTER " + target + " SET dynamic_library_path = '$libdir:" + libraries + "'");
@@ -239,7 +238,7 @@ class FitnessCheckIT {
         assertFitAfter(11);
         Files.delete(a.dataFile(
                 a.queryIn("d0", "SELECT pg_relation_filepath('pg_proc')").get(0)));
-        assertThat(recheck().defects()).extracting(Defect::key).containsExactly(new Key(DATABASE, "d0"));
+        assertThat(recheck().defects()).extracting(Defect::key).containsExactly(new Defect.Key(DATABASE, "d0"));
 
         a.execute("DROP DATABASE d0");
         assertFitAfter(11);
@@ -319,7 +318,7 @@ class FitnessCheckIT {
                 "appdb",
                 "CREATE COLLATION mine (locale = 'C'); CREATE TABLE t (s text COLLATE mine);"
                         + " UPDATE pg_collation SET collcollate = 'xx_XX', collctype = 'xx_XX' WHERE collname = 'mine'");
-        assertThat(recheck().defects()).extracting(Defect::key).containsExactly(new Key(LOCALE, "xx_XX"));
+        assertThat(recheck().defects()).extracting(Defect::key).containsExactly(new Defect.Key(LOCALE, "xx_XX"));
 
         a.executeIn("appdb", "DROP TABLE t");
         assertFitAfter(30);
@@ -333,13 +332,13 @@ class FitnessCheckIT {
                 "CREATE TABLE t (s text COLLATE \"de-x-icu\" PRIMARY KEY);"
                         + " UPDATE pg_collation SET collversion = '1.0' WHERE collprovider = 'i'");
         Fitness stale = recheck();
-        assertThat(stale.defects()).extracting(Defect::key).containsExactly(new Key(COLLATION, "ICU de"));
-        assertThat(stale.platform()).containsKey(new Key(COLLATION, "ICU de"));
+        assertThat(stale.defects()).extracting(Defect::key).containsExactly(new Defect.Key(COLLATION, "ICU de"));
+        assertThat(stale.platform()).containsKey(new Defect.Key(COLLATION, "ICU de"));
 
         String repair = stale.defects().get(0).repair();
         a.executeIn("appdb", repair.substring(repair.indexOf("ALTER COLLATION")));
         assertFitAfter(30);
-        assertThat(after(0).platform()).containsOnlyKeys(new Key(ARCHITECTURE, "architecture"));
+        assertThat(after(0).platform()).containsOnlyKeys(new Defect.Key(ARCHITECTURE, "architecture"));
     }
 
     @Test
@@ -372,7 +371,7 @@ class FitnessCheckIT {
         Fitness fitness = recheck();
         assertThat(fitness.defects()).isEmpty();
         assertThat(fitness.platform())
-                .containsOnlyKeys(new Key(ARCHITECTURE, "architecture"), new Key(COLLATION, "ICU de"));
+                .containsOnlyKeys(new Defect.Key(ARCHITECTURE, "architecture"), new Defect.Key(COLLATION, "ICU de"));
     }
 
     @Test
