@@ -20,8 +20,12 @@ public final class WorkloadMeter {
      */
     private static final long SLOW_REQUEST_MS = 1000 / IDLE_OPERATIONS_PER_SECOND;
 
+    /** This is a fifth of the network delay at which the primary moves. */
+    private static final Duration PROMPT_CPU_WAIT = Duration.ofMillis(20);
+
     private static final Duration SHORTEST_SPAN = Duration.ofSeconds(4);
 
+    private final SampleWindow<Long> cpuWait = new SampleWindow<>((later, earlier) -> later >= earlier);
     private final SampleWindow<DiskCounters> disks = new SampleWindow<>(DiskCounters::continues);
     private final SampleWindow<Map<String, Long>> network = new SampleWindow<>(WorkloadMeter::continues);
 
@@ -42,6 +46,21 @@ public final class WorkloadMeter {
                         .map(span -> work(span, flushesCompleteSlowly)),
                 network.add(nanos, networkBytes).filter(Span::isComplete).flatMap(WorkloadMeter::busiest),
                 Optional.empty());
+    }
+
+    /**
+     * Returns the workload without its claim that the network is idle, unless the agent has had a CPU whenever it needed one. A reply
+     * that waits for a CPU looks like one that waits in the network.
+     *
+     * @param cpuWaitNanos the total time for which a thread that runs once a second has waited for a CPU
+     */
+    public Workload allowForCpuLoad(Workload measured, long nanos, Optional<Long> cpuWaitNanos) {
+        boolean isPrompt = cpuWait.add(nanos, cpuWaitNanos)
+                .filter(span -> span.isComplete() && span.perSecond(total -> total) < PROMPT_CPU_WAIT.toNanos())
+                .isPresent();
+        return isPrompt || measured.isNetworkBusy()
+                ? measured
+                : new Workload(measured.disks(), Optional.empty(), measured.mayGiveWayIn());
     }
 
     private static DiskWork work(Span<DiskCounters> span, boolean flushesCompleteSlowly) {

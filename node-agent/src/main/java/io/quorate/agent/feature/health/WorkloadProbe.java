@@ -39,7 +39,21 @@ final class WorkloadProbe {
                 .isPresent();
         Optional<DiskCounters> counters = isSlow ? diskCounters() : Optional.empty();
         Optional<Map<String, Long>> traffic = isPrimary ? networkBytes() : Optional.empty();
-        return meter.add(System.nanoTime(), flushes.completesSlowly(), counters, traffic);
+        long now = System.nanoTime();
+        Workload measured = meter.add(now, flushes.completesSlowly(), counters, traffic);
+        return meter.allowForCpuLoad(measured, now, isPrimary ? cpuWaitNanos() : Optional.empty());
+    }
+
+    /** Returns how long this thread has been runnable without a CPU, which includes the pauses of a CPU quota. */
+    private static Optional<Long> cpuWaitNanos() {
+        try {
+            String[] fields =
+                    RawText.read(Path.of("/proc/thread-self/schedstat")).strip().split(" ", -1);
+            return fields.length > 1 ? Optional.of(Long.parseLong(fields[1])) : Optional.empty();
+        } catch (IOException | NumberFormatException e) {
+            LOG.atDebug().setCause(e).log("could not determine how long the agent waits for a CPU");
+            return Optional.empty();
+        }
     }
 
     private Optional<DiskCounters> diskCounters() {

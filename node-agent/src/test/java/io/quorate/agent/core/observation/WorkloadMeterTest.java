@@ -42,6 +42,25 @@ class WorkloadMeterTest {
     }
 
     @Test
+    void a_quiet_network_does_not_count_as_idle_while_the_agent_waits_for_a_cpu() {
+        assertThat(isNetworkIdleWithCpuWait(5)).isTrue();
+        assertThat(isNetworkIdleWithCpuWait(100)).isFalse();
+    }
+
+    private static boolean isNetworkIdleWithCpuWait(long millisPerSecond) {
+        WorkloadMeter cpu = new WorkloadMeter();
+        Workload quiet = new Workload(Optional.empty(), Optional.of(1000L), Optional.empty());
+        Workload last = Workload.UNKNOWN;
+        for (long at = 0; at <= 20; at++) {
+            last = cpu.allowForCpuLoad(
+                    quiet,
+                    TimeUnit.SECONDS.toNanos(at),
+                    Optional.of(TimeUnit.MILLISECONDS.toNanos(at * millisPerSecond)));
+        }
+        return last.isNetworkIdle();
+    }
+
+    @Test
     void a_defect_needs_twenty_seconds_of_readings_from_the_same_disks() {
         assertThat(isDefectiveAfter(20)).isFalse();
         assertThat(isDefectiveAfter(1)).isTrue();

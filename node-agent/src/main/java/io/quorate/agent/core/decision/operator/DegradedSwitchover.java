@@ -89,7 +89,9 @@ public final class DegradedSwitchover {
     }
 
     private static String whyNotNeeded(Workload workload) {
-        return workload.isNetworkIdle() ? "the delay of its commits is small" : "its own traffic may be the cause";
+        return workload.isNetworkIdle()
+                ? "the delay of its commits is small"
+                : "its own traffic or CPU load may be the cause";
     }
 
     /** Returns why no degraded resource may move the primary, as far as every node can know it. */
