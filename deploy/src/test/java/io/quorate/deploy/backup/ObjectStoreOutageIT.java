@@ -61,7 +61,7 @@ class ObjectStoreOutageIT {
 
     @Test
     void the_alarm_names_the_store_and_survives_a_switchover_and_an_agent_restart() throws Exception {
-        enableBackups();
+        Duration refusal = enableBackups();
         assertThat(nodesWith(STUCK)).isEmpty();
 
         store.stop();
@@ -109,9 +109,11 @@ class ObjectStoreOutageIT {
                         .path("backups"))
                 .hasSize(1);
         assertThat(problems()).doesNotContain("archiv");
+        assertThat(refusal).isLessThan(Duration.ofSeconds(15));
     }
 
-    private void enableBackups() throws IOException {
+    /** Returns how long the first attempt, with a silent store, took to fail. */
+    private Duration enableBackups() throws IOException {
         Path config = Files.writeString(
                 folder.resolve("pgbackrest.conf"),
                 "[global]\ncompress-type=lz4\nlog-level-file=off\nlock-path=" + ServerAccount.newDirectory(folder)
@@ -119,7 +121,9 @@ class ObjectStoreOutageIT {
         String[] setup = {"backup", "setup", "--pgbackrest-config=" + config};
         store.start();
         store.freeze();
-        ProgramRun refused = cluster.run(Duration.ofSeconds(15), "clusterctl", setup);
+        long start = System.nanoTime();
+        ProgramRun refused = cluster.run("clusterctl", setup);
+        Duration refusal = Duration.ofNanos(System.nanoTime() - start);
         assertThat(refused.exitCode()).isNotZero();
         assertThat(refused.stderr()).contains(STORE, "no answer");
         store.thaw();
@@ -129,6 +133,7 @@ class ObjectStoreOutageIT {
                 "the first backup exists",
                 LONG,
                 () -> cluster.status().json().path("backups").hasNonNull("backup_age_ms"));
+        return refusal;
     }
 
     /** Checks repeatedly that all nodes export both alarms, and that the status shows the stall and names the store. */
