@@ -71,7 +71,9 @@ class ObjectStoreOutageIT {
                 "all nodes raise both alarms",
                 Duration.ofSeconds(100),
                 () -> nodesWith(STUCK).size() == 3 && nodesWith(UNAVAILABLE).size() == 3);
-        assertThat(problems()).contains("archive_command hangs; could not read " + STORE, "Connection refused");
+        await().atMost(Duration.ofSeconds(15))
+                .untilAsserted(() -> assertThat(problems())
+                        .contains("archive_command hangs; could not read " + STORE, "Connection refused"));
         assertThat(cluster.run("clusterctl", "check", "archive").stdout())
                 .contains("CRITICAL", "standby: the primary archives");
         sampleUntil(() -> hasLasted(120));

@@ -93,10 +93,10 @@ public final class ObjectStoreProbe {
         }
     }
 
-    /** Sends a request that fails within about 5 s. Newer versions of pgBackRest need a unit, and older ones reject it. */
+    /** Sends a request that fails within about 5 s. pgBackRest 2.55 rejects a fraction, and 2.45 takes "500ms" for a long time. */
     private ProgramRun impatientRequest() throws OperationFailed, InterruptedException {
-        ProgramRun run = request(List.of("--io-timeout=500ms"), SECOND_REQUEST);
-        return run.exitCode() == INVALID_OPTION ? request(List.of("--io-timeout=0.5"), SECOND_REQUEST) : run;
+        ProgramRun run = request(List.of("--io-timeout=0.5"), SECOND_REQUEST);
+        return run.exitCode() == INVALID_OPTION ? request(List.of("--io-timeout=500ms"), SECOND_REQUEST) : run;
     }
 
     private static boolean finishesSoon(FutureTask<ProgramRun> request)
