@@ -484,13 +484,17 @@ public enum ProblemCode {
     SHARED_MEMORY_LOST(
             ProblemSeverity.WRITES_WAIT,
             "every login fails, because PostgreSQL's shared memory was removed",
-            Hint.of("set RemoveIPC=no in /etc/systemd/logind.conf; if the agent does not restart PostgreSQL, run"
-                    + " 'clusterctl restart NODE', on the primary with --in-place")),
+            Hint.of(
+                    "set RemoveIPC=no in /etc/systemd/logind.conf; if the agent does not restart PostgreSQL, run"
+                            + " 'clusterctl restart NODE', on the primary with --in-place",
+                    "clusterctl restart NODE")),
     CATALOG_UNREADABLE(
             ProblemSeverity.WRITES_WAIT,
             "every login fails, because PostgreSQL cannot read a file of its system catalogs",
-            Hint.of("restore the file or its permissions; otherwise switch over if the node is the primary, and rebuild"
-                    + " it with 'clusterctl reinit NODE'")),
+            Hint.of(
+                    "restore the file or its permissions; otherwise switch over if the node is the primary, and rebuild"
+                            + " it with 'clusterctl reinit NODE'",
+                    "clusterctl reinit NODE")),
     RESOURCES_EXHAUSTED(
             ProblemSeverity.WRITES_WAIT,
             "every login fails, because PostgreSQL has reached a limit on processes, memory or open files",

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.common.LocalApi;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -89,7 +90,8 @@ class ChecksumsTest {
     @Test
     void every_state_file_in_the_source_code_has_a_checksum_or_a_reason_to_have_none() throws IOException {
         Pattern use = Pattern.compile("state(?:Directory|\\(\\))?\\s*\\.resolve\\((\"[^\"]+\"|[A-Z_]+)\\)");
-        Set<String> names = new TreeSet<>();
+        // The client shares the name of this file, so the agent's source has no literal for it.
+        Set<String> names = new TreeSet<>(Set.of(LocalApi.ADDRESSES_FILE));
         try (Stream<Path> tree = Files.walk(Path.of("src/main/java"))) {
             for (Path file : tree.filter(Files::isRegularFile).toList()) {
                 String source = Files.readString(file);
@@ -112,7 +114,7 @@ class ChecksumsTest {
                 .toList();
 
         assertThat(names)
-                .contains("promise", "known-addresses")
+                .contains("promise", "archive.txt")
                 .filteredOn(name -> !Checksums.NAMES.contains(name) && !listed.contains(name))
                 .as("the names to add to Checksums or to " + exempt)
                 .isEmpty();

@@ -16,6 +16,7 @@ import io.quorate.agent.os.Scheduler;
 import io.quorate.agent.os.Task;
 import io.quorate.agent.os.TaskRunner;
 import io.quorate.agent.postgres.backup.BackupPlan;
+import io.quorate.common.FailureText;
 import io.quorate.common.InheritedBackups;
 import io.quorate.common.OperationKind;
 import io.quorate.common.ProblemCode;
@@ -350,7 +351,7 @@ public final class BackupSchedule implements AutoCloseable {
         try {
             return ActionResult.done(server.list(plan, QUESTION));
         } catch (IOException e) {
-            return ActionResult.failed(String.valueOf(e.getMessage()));
+            return ActionResult.failed(FailureText.of(e));
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
             return ActionResult.failed("the agent is shutting down");
@@ -434,7 +435,7 @@ public final class BackupSchedule implements AutoCloseable {
                 return Optional.of(server.verify(plan, phases, STALL_TIMEOUT));
             } catch (IOException | RuntimeException e) {
                 verificationObstacle =
-                        Optional.ofNullable(e.getMessage()).filter(why -> e instanceof VerificationNotPossible);
+                        Optional.ofNullable(FailureText.of(e)).filter(why -> e instanceof VerificationNotPossible);
                 throw e;
             }
         };

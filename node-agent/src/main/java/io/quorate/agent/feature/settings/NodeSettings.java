@@ -27,6 +27,7 @@ import io.quorate.agent.postgres.repair.OutputPlugins;
 import io.quorate.agent.postgres.repair.PreloadedLibraries;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.slots.ConsumerSlots;
+import io.quorate.common.FailureText;
 import io.quorate.common.ProblemCode;
 import io.quorate.consensus.model.PostgresSettings;
 import io.quorate.consensus.model.SettingsVersion;
@@ -179,7 +180,7 @@ public final class NodeSettings {
             return new ServerBackups(context)
                     .obstacles(settings, Deadline.afterIdleProgram(RepositoryTimeout.of(settings.parameters())));
         } catch (IOException | OperationFailed e) {
-            return List.of("could not test the backup repository: " + e.getMessage());
+            return List.of("could not test the backup repository: " + FailureText.of(e));
         }
     }
 

@@ -10,6 +10,7 @@ import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.fetch.RestoreCommand;
 import io.quorate.agent.postgres.rejoin.CloneSource;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Timeline;
@@ -51,7 +52,7 @@ public final class BackupChoice {
         try {
             info = tool.infoWithFileCheck(deadline);
         } catch (IOException e) {
-            throw new OperationNotStarted("could not read the backup repository: " + e.getMessage());
+            throw new OperationNotStarted("could not read the backup repository: " + FailureText.of(e));
         }
         ArchivedWal wal = new ArchivedWal(facts.segmentBytes());
         tool.listArchive(info, wal, deadline);

@@ -8,6 +8,7 @@ import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.format.MajorVersions;
+import io.quorate.common.FailureText;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Member;
 import java.io.IOException;
@@ -54,7 +55,7 @@ public final class BackupPlanValidation {
             Optional<String> directoryProblem = overridden.isPresent() ? overridden : directoryProblem(deadline);
             return directoryProblem.isPresent() ? directoryProblem : stanzaProblem(deadline);
         } catch (IOException | OperationFailed e) {
-            String message = String.valueOf(e.getMessage());
+            String message = FailureText.of(e);
             return Optional.of(
                     message.contains("sftp") && message.contains("not allowed")
                             ? "an SFTP repository needs pgBackRest " + WITH_SFTP + " or later (" + message + ")"

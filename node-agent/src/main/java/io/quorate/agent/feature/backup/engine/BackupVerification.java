@@ -11,6 +11,7 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,7 +76,7 @@ public final class BackupVerification {
             tool.requireReachable();
             BackupInfo unused = tool.infoOfExistingStanza(deadline);
         } catch (IOException | OperationFailed e) {
-            throw new VerificationNotPossible(String.valueOf(e.getMessage()));
+            throw new VerificationNotPossible(FailureText.of(e));
         }
     }
 

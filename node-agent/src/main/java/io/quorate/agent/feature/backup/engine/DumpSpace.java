@@ -3,6 +3,7 @@ package io.quorate.agent.feature.backup.engine;
 import io.quorate.agent.os.DataVolumes;
 import io.quorate.agent.os.Volume;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -55,7 +56,7 @@ final class DumpSpace {
                             + Volume.megabytes(minimum) + " free for PostgreSQL and the agent;"
                             + " free disk space, or use a dump directory on another volume");
         } catch (IOException e) {
-            return Optional.of("could not measure the free disk space: " + e.getMessage());
+            return Optional.of("could not measure the free disk space: " + FailureText.of(e));
         }
     }
 }

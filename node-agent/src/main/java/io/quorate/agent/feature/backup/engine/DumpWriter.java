@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -203,7 +204,7 @@ final class DumpWriter {
         try (FileChannel file = FileChannel.open(unfinished(), StandardOpenOption.WRITE)) {
             file.force(true);
         } catch (IOException e) {
-            return finish(Optional.of("could not flush the file: " + e.getMessage()), name);
+            return finish(Optional.of("could not flush the file: " + FailureText.of(e)), name);
         }
         context.writer().rename(unfinished(), directory.resolve(name));
         return Optional.empty();
@@ -233,7 +234,7 @@ final class DumpWriter {
             context.writer().write(directory.resolve(OMISSIONS), text);
         } catch (IOException e) {
             throw new IOException(
-                    "could not write " + directory.resolve(OMISSIONS) + ": " + e.getMessage() + "; "
+                    "could not write " + directory.resolve(OMISSIONS) + ": " + FailureText.of(e) + "; "
                             + text.strip().replace("\n", "; "),
                     e);
         }

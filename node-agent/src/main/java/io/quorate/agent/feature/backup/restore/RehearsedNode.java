@@ -15,6 +15,7 @@ import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.rejoin.CloneLayout;
 import io.quorate.agent.postgres.rejoin.SourceSize;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.common.FailureText;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -76,8 +77,8 @@ record RehearsedNode(ServerContext node, Map<String, String> tablespaces, long b
         try (ServerSocket socket = new ServerSocket()) {
             socket.bind(new InetSocketAddress(port));
         } catch (IOException e) {
-            throw new OperationFailed(
-                    "could not listen on port " + port + " (" + e.getMessage() + "): choose another one with --port");
+            throw new OperationFailed("could not listen on port " + port + " (" + FailureText.of(e)
+                    + "): choose another one with --port");
         }
     }
 

@@ -14,6 +14,7 @@ import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.SettingsCopy;
 import io.quorate.agent.postgres.fetch.RestoreCommand;
+import io.quorate.common.FailureText;
 import io.quorate.common.InheritedBackups;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
@@ -108,7 +109,7 @@ final class StanzaTakeover {
         try {
             return signOfLife(earlier, deadline).map(sign -> "seems to be running: " + sign);
         } catch (IOException | OperationFailed e) {
-            return Optional.of("may be running, because the check failed: " + e.getMessage());
+            return Optional.of("may be running, because the check failed: " + FailureText.of(e));
         }
     }
 
