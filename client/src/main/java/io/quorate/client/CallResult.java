@@ -2,9 +2,9 @@ package io.quorate.client;
 
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.quorate.common.FailureText;
 import io.quorate.common.LegacyText;
 import io.quorate.common.RefusalCode;
+import io.quorate.common.host.FailureText;
 import java.security.GeneralSecurityException;
 import java.util.Optional;
 import javax.net.ssl.SSLException;

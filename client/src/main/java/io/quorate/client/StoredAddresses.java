@@ -1,7 +1,7 @@
 package io.quorate.client;
 
-import io.quorate.common.FailureText;
 import io.quorate.common.LocalApi;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;

@@ -10,7 +10,7 @@ import io.quorate.client.output.JsonText;
 import io.quorate.client.status.DecisionText;
 import io.quorate.client.status.HistoryText;
 import io.quorate.client.status.StatusJson;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.SupportData;
 import java.io.IOException;

@@ -2,8 +2,8 @@ package io.quorate.client.invocation;
 
 import io.quorate.client.Access;
 import io.quorate.client.AccessFile;
-import io.quorate.common.FailureText;
 import io.quorate.common.LocalApi;
+import io.quorate.common.host.FailureText;
 import io.quorate.common.host.InstalledFiles;
 import io.quorate.common.host.Instance;
 import java.io.IOException;

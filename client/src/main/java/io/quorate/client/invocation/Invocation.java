@@ -12,7 +12,7 @@ import io.quorate.client.RenewableAccess;
 import io.quorate.client.output.LineWidth;
 import io.quorate.client.output.Style;
 import io.quorate.client.output.YamlText;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.common.host.Instance;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.StatusSource;

@@ -3,7 +3,7 @@ package io.quorate.client.pool;
 import io.quorate.client.Access;
 import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package io.quorate.client.pool;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.quorate.client.Endpoint;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;

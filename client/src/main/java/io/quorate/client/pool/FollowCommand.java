@@ -5,7 +5,7 @@ import io.quorate.client.invocation.DurationConverter;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.Requester;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@ package io.quorate.client.pool;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;

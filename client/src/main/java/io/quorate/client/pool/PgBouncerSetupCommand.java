@@ -8,7 +8,7 @@ import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.UsageException;
 import io.quorate.client.output.JsonText;
 import io.quorate.client.status.ConnectionUri;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.proto.v1.PrimaryNews;
 import java.io.Console;
 import java.io.IOException;

@@ -5,7 +5,7 @@ import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.UsageException;
 import io.quorate.client.output.JsonText;
 import io.quorate.client.pool.ClusterFiles.Choice;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

@@ -4,7 +4,7 @@ import io.quorate.client.AccessFile;
 import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
 import io.quorate.client.invocation.Invocation;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.cert.CertificateParsingException;

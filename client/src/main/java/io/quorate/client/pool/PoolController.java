@@ -1,7 +1,7 @@
 package io.quorate.client.pool;
 
 import io.quorate.client.Endpoint;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.proto.v1.PoolReport;
 import io.quorate.proto.v1.WritableNode;
 import java.io.IOException;

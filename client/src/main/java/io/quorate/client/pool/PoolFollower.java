@@ -1,7 +1,7 @@
 package io.quorate.client.pool;
 
-import io.quorate.common.FailureText;
 import io.quorate.common.PoolState;
+import io.quorate.common.host.FailureText;
 import io.quorate.common.status.PoolConditions;
 import io.quorate.proto.v1.PoolReport;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.quorate.client.pool;
 
 import io.quorate.client.Endpoint;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

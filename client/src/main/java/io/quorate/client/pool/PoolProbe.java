@@ -1,8 +1,8 @@
 package io.quorate.client.pool;
 
 import io.quorate.client.Endpoint;
-import io.quorate.common.FailureText;
 import io.quorate.common.PoolState;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

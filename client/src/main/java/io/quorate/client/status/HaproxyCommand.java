@@ -7,7 +7,7 @@ import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
 import io.quorate.client.invocation.UsageException;
 import io.quorate.client.output.JsonText;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.proto.v1.ClusterStatus;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.quorate.consensus.ratis;
 
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.grpc.GrpcUtil;

@@ -1,6 +1,6 @@
 package io.quorate.consensus.ratis;
 
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.codec.CommandCodec;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.log.AppliedState;

@@ -1,6 +1,6 @@
 package io.quorate.consensus.ratis;
 
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.model.ClusterState;
 import java.io.IOException;
 import java.nio.file.Path;

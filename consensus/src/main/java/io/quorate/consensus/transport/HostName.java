@@ -1,6 +1,6 @@
 package io.quorate.consensus.transport;
 
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;

@@ -3,7 +3,7 @@ package io.quorate.agent.config;
 import io.quorate.agent.core.server.InitdbConfig;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@ package io.quorate.agent.config;
 
 import io.quorate.agent.os.BootId;
 import io.quorate.agent.os.LastServer;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;

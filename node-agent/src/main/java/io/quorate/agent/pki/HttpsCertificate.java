@@ -1,6 +1,6 @@
 package io.quorate.agent.pki;
 
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.quorate.agent.service;
 
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketTimeoutException;

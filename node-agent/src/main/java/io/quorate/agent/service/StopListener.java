@@ -2,7 +2,7 @@ package io.quorate.agent.service;
 
 import io.quorate.agent.core.observation.StopLimit;
 import io.quorate.agent.os.DaemonThreads;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;

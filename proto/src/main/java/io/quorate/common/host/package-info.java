@@ -1,4 +1,4 @@
-/** Finds the agents that are configured on this host. */
+/** Finds the agents that are configured on this host, and describes the errors of its files and its resolver. */
 @NullMarked
 package io.quorate.common.host;
 

@@ -6,7 +6,7 @@ import io.quorate.agent.core.observation.NodeState;
 import io.quorate.agent.core.observation.NodeStatus;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.monitor.LastWalMessage;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;

@@ -1,7 +1,7 @@
 package io.quorate.agent.api.grpc;
 
 import io.quorate.agent.postgres.session.RemoteProbe;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;

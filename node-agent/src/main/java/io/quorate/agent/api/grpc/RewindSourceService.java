@@ -21,7 +21,7 @@ import io.quorate.agent.postgres.rejoin.SourceAgent;
 import io.quorate.agent.postgres.rejoin.SourceAgent.Question;
 import io.quorate.agent.postgres.rejoin.SourceAgent.Verdict;
 import io.quorate.agent.postgres.rejoin.UndecidedRelations;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Timeline;

@@ -1,7 +1,7 @@
 package io.quorate.agent.app.bootstrap;
 
 import io.quorate.agent.config.AgentConfig;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.ratis.RaftDirectory;
 import java.io.IOException;
 import java.util.Optional;

@@ -10,7 +10,7 @@ import io.quorate.agent.config.Address;
 import io.quorate.agent.network.transport.AgentTransport;
 import io.quorate.agent.network.transport.JoinTokenTransport;
 import io.quorate.agent.pki.JoinToken;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.proto.v1.ClusterServiceGrpc;
 import io.quorate.proto.v1.Equipment;
 import io.quorate.proto.v1.JoinReply;

@@ -6,7 +6,7 @@ import io.quorate.agent.feature.quorumrecovery.RecoveryFiles;
 import io.quorate.agent.feature.quorumrecovery.RecoveryOrder;
 import io.quorate.agent.feature.quorumrecovery.RecoveryOrders;
 import io.quorate.agent.feature.quorumrecovery.RecoveryRefusal;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.codec.CodecException;
 import io.quorate.consensus.codec.MemberCodec;
 import io.quorate.consensus.model.Member;

@@ -7,7 +7,7 @@ import io.quorate.agent.config.ConnectionString;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.config.PostgresBinaries;
 import io.quorate.agent.feature.standbycluster.SourceCheck;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;

@@ -14,7 +14,7 @@ import io.quorate.agent.pki.JoinToken;
 import io.quorate.agent.pki.JoinTokenException;
 import io.quorate.agent.pki.MemberIncarnation;
 import io.quorate.common.CloneOptions;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.model.Member;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -7,7 +7,7 @@ import io.quorate.agent.config.NodeFile;
 import io.quorate.agent.core.server.ServerLogConfig;
 import io.quorate.agent.postgres.datadir.FormerServerLog;
 import io.quorate.agent.postgres.datadir.ServerOutput;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;

@@ -13,7 +13,7 @@ import io.quorate.agent.feature.quorumrecovery.RecoveryRefusal;
 import io.quorate.agent.network.transport.LocalTransport;
 import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.pki.IdentityException;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.MoveCounts;
 import io.quorate.consensus.model.NodeId;

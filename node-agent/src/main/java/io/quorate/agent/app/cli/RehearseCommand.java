@@ -5,7 +5,7 @@ import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.core.server.ServerConfig;
 import io.quorate.agent.feature.backup.restore.IsolatedCopy;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

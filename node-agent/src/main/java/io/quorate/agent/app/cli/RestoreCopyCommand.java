@@ -10,7 +10,7 @@ import io.quorate.agent.os.Volume;
 import io.quorate.agent.postgres.backup.BackupPlan;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.SettingsCopy;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;

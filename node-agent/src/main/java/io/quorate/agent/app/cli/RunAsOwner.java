@@ -6,7 +6,7 @@ import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
 import io.quorate.agent.service.AgentLock;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;

@@ -27,7 +27,7 @@ import io.quorate.agent.os.LastServer;
 import io.quorate.agent.os.ProcUptimeClock;
 import io.quorate.agent.service.AgentLock;
 import io.quorate.agent.service.ShippedLibraries;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.MemberKind;

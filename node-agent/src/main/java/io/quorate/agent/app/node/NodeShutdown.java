@@ -9,7 +9,7 @@ import io.quorate.agent.core.server.ServerAccount;
 import io.quorate.agent.os.DataDirectoryProcesses;
 import io.quorate.agent.os.LeftOverPrograms;
 import io.quorate.agent.service.AgentLock;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.io.UncheckedIOException;

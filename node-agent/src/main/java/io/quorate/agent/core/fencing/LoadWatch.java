@@ -5,7 +5,7 @@ import io.quorate.agent.os.ProcessStatus;
 import io.quorate.agent.os.scheduling.LoadProtection;
 import io.quorate.agent.os.scheduling.Protection;
 import io.quorate.agent.os.scheduling.ProtectionMethod;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -4,7 +4,7 @@ import io.quorate.agent.os.BootClock;
 import io.quorate.agent.os.BootId;
 import io.quorate.agent.os.Task;
 import io.quorate.agent.os.TaskRunner;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

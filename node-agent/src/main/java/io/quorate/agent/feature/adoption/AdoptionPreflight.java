@@ -15,7 +15,7 @@ import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.agent.postgres.format.StoredCatalog;
 import io.quorate.agent.postgres.rejoin.DataDirectorySwap;
 import io.quorate.agent.postgres.session.ExternalSocket;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -6,7 +6,7 @@ import io.quorate.agent.postgres.format.Catalog;
 import io.quorate.agent.postgres.format.StoredCatalog;
 import io.quorate.agent.postgres.session.ServerSessions;
 import io.quorate.agent.postgres.session.UpstreamConfig;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

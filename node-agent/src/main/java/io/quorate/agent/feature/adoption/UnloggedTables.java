@@ -4,7 +4,7 @@ import io.quorate.agent.os.NameList;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.format.Catalog;
 import io.quorate.agent.postgres.format.StoredCatalog;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 
 /** Finds the unlogged tables that have rows, in all databases and within a time limit. An instance is used once. */

@@ -3,7 +3,7 @@ package io.quorate.agent.feature.quorumrecovery;
 import io.quorate.agent.config.AgentConfig;
 import io.quorate.agent.config.AgentConfig.Directories;
 import io.quorate.agent.config.HostChange;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.command.ClusterCommand.RecoverCluster;
 import io.quorate.consensus.log.AppliedState;
 import io.quorate.consensus.model.ClusterState;

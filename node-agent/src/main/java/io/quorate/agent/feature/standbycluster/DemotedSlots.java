@@ -8,7 +8,7 @@ import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.slots.ConsumerSlots;
 import io.quorate.agent.postgres.slots.SeenSlots;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.model.PermanentSlot;
 import java.io.IOException;
 import java.sql.SQLException;

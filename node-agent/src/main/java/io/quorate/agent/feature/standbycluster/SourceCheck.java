@@ -7,7 +7,7 @@ import io.quorate.agent.postgres.session.ClearTextRefusal;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.ServerSessions;
 import io.quorate.agent.postgres.session.UpstreamConfig;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Source;
 import io.quorate.consensus.model.SourceLogin;

@@ -6,7 +6,7 @@ import io.quorate.agent.os.Programs;
 import io.quorate.agent.postgres.fitness.CatalogQueries;
 import io.quorate.agent.postgres.rejoin.CloneLayout;
 import io.quorate.agent.postgres.session.ServerSession;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -8,7 +8,7 @@ import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.agent.postgres.session.UpstreamConfig;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.model.Source;
 import io.quorate.consensus.model.SourceLogin.ClearText;
 import java.io.IOException;

@@ -16,7 +16,7 @@ import io.quorate.agent.postgres.session.ServerSessions;
 import io.quorate.agent.postgres.session.SourceTls;
 import io.quorate.agent.postgres.session.StandbyPosition;
 import io.quorate.agent.postgres.session.UpstreamConfig;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Member;

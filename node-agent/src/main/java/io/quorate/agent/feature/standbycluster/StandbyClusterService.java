@@ -21,7 +21,7 @@ import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.slots.SeenSlots;
 import io.quorate.agent.postgres.wal.WalSegments;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.command.SourceCommand;
 import io.quorate.consensus.log.ClusterLog;
 import io.quorate.consensus.log.ProposalOutcome;

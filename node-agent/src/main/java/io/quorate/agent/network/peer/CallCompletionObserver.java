@@ -3,7 +3,7 @@ package io.quorate.agent.network.peer;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.quorate.agent.network.transport.AgentTransport;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.net.UnknownHostException;
 import java.util.Optional;
 import java.util.function.Consumer;

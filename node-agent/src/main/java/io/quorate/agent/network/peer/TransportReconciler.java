@@ -7,7 +7,7 @@ import io.quorate.agent.network.transport.TlsMigrationStage;
 import io.quorate.agent.os.Scheduler;
 import io.quorate.agent.os.Task;
 import io.quorate.agent.pki.IdentityException;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

@@ -2,7 +2,7 @@ package io.quorate.agent.network.rpc;
 
 import com.google.common.base.Throwables;
 import io.grpc.Status;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.util.Objects;
 
 /** Describes why a call to another agent has failed. The status code alone hides a refused connection or an unknown host. */

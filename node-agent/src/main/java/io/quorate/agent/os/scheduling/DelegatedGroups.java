@@ -1,6 +1,6 @@
 package io.quorate.agent.os.scheduling;
 
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -3,7 +3,7 @@ package io.quorate.agent.os.scheduling;
 import io.quorate.agent.os.NormalPriority;
 import io.quorate.agent.os.ProcessStatus;
 import io.quorate.agent.os.SchedulingClass;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

@@ -6,7 +6,7 @@ import io.quorate.agent.postgres.config.HbaText.Sockets;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.session.ServerSessions;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package io.quorate.agent.postgres.config;
 
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.transport.HostName;
 import java.io.IOException;
 import java.net.Inet4Address;

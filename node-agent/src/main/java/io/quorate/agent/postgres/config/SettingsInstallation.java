@@ -4,7 +4,7 @@ import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.model.SettingsVersion;
 import java.io.IOException;
 import java.util.HashMap;

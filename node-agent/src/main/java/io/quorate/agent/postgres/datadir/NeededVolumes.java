@@ -6,7 +6,7 @@ import io.quorate.agent.os.FileOwner;
 import io.quorate.agent.os.MountTable;
 import io.quorate.agent.os.StateFile;
 import io.quorate.agent.postgres.datadir.MissingVolume.Cause;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package io.quorate.agent.postgres.datadir;
 
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.os.SmallFiles;
-import io.quorate.common.FailureText;
 import io.quorate.common.HbaRuleTypes;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.model.PermanentSlot;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;

@@ -9,7 +9,7 @@ import io.quorate.agent.postgres.rewind.CloneRequired;
 import io.quorate.agent.postgres.rewind.FileInaccessible;
 import io.quorate.agent.postgres.rewind.SourceLost;
 import io.quorate.agent.postgres.session.RefusedByServer;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;

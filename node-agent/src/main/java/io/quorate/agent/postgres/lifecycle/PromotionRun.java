@@ -14,7 +14,7 @@ import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.slots.SlotTakeover;
 import io.quorate.agent.postgres.wal.PartialSegment;
 import io.quorate.agent.postgres.wal.TimelineHistory;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.SyncSet;

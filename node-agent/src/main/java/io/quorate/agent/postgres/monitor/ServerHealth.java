@@ -17,7 +17,7 @@ import io.quorate.agent.postgres.health.HealthProbe;
 import io.quorate.agent.postgres.health.KnownDamage;
 import io.quorate.agent.postgres.health.LoginCheck;
 import io.quorate.agent.postgres.slots.ConsumerSlots;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;

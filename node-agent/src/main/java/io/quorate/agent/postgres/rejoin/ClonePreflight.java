@@ -13,7 +13,7 @@ import io.quorate.agent.postgres.datadir.PostgresPrograms;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.WalSegments;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

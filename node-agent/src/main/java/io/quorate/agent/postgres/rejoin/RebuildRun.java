@@ -11,7 +11,7 @@ import io.quorate.agent.postgres.fetch.RestoreCommand;
 import io.quorate.agent.postgres.health.KnownDamage;
 import io.quorate.agent.postgres.rejoin.RebuildRecord.Kind;
 import io.quorate.common.CloneOptions;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.model.Layout;
 import io.quorate.consensus.model.NodeId;
 import java.io.IOException;

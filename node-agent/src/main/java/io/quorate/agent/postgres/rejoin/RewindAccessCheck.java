@@ -10,7 +10,7 @@ import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.rewind.FileInaccessible;
 import io.quorate.agent.postgres.rewind.RewindState;
 import io.quorate.agent.postgres.session.ServerSession;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,7 +4,7 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.StandbyPosition;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.model.WalPosition;
 import java.sql.SQLException;
 import java.time.Duration;

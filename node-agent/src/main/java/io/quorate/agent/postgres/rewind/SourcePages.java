@@ -2,7 +2,7 @@ package io.quorate.agent.postgres.rewind;
 
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.format.WalReader;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

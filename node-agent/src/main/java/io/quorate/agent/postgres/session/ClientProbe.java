@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.session;
 
 import io.quorate.agent.postgres.datadir.Deadline;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;

@@ -3,7 +3,7 @@ package io.quorate.agent.postgres.session;
 import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.pki.HttpsCertificate;
 import io.quorate.agent.pki.IdentityException;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.model.SourceLogin;
 import java.io.IOException;
 import java.net.Socket;

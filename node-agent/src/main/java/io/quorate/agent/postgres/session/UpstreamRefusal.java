@@ -1,7 +1,7 @@
 package io.quorate.agent.postgres.session;
 
 import io.quorate.agent.core.server.Upstream;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.net.UnknownHostException;
 import java.sql.SQLException;
 import java.util.Optional;

@@ -10,7 +10,7 @@ import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.fetch.RestoreCommand;
 import io.quorate.agent.postgres.rejoin.CloneSource;
 import io.quorate.agent.postgres.session.ServerSession;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Timeline;

@@ -8,7 +8,7 @@ import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.format.MajorVersions;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Member;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.quorate.agent.feature.backup.engine;
 import io.quorate.agent.os.DataVolumes;
 import io.quorate.agent.os.Volume;
 import io.quorate.agent.postgres.config.ServerContext;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -15,7 +15,7 @@ import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.rejoin.CloneLayout;
 import io.quorate.agent.postgres.rejoin.SourceSize;
 import io.quorate.agent.postgres.session.ServerSession;
-import io.quorate.common.FailureText;
+import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;

@@ -1,4 +1,4 @@
-package io.quorate.common;
+package io.quorate.common.host;
 
 import java.io.IOException;
 import java.net.UnknownHostException;

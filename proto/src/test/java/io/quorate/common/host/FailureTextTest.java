@@ -1,4 +1,4 @@
-package io.quorate.common;
+package io.quorate.common.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
