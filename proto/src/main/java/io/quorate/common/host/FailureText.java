@@ -20,6 +20,9 @@ public final class FailureText {
 
     public static String of(Throwable failure) {
         String message = failure.getMessage();
+        if (message == null && failure instanceof UnknownHostException) {
+            return "could not resolve the host name";
+        }
         if (message == null) {
             return failure.getCause() == null ? failure.getClass().getSimpleName() : of(failure.getCause());
         }

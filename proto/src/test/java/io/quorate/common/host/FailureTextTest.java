@@ -46,6 +46,7 @@ class FailureTextTest {
         assertThat(FailureText.of(new SQLException(
                         "The connection attempt failed.", new SocketTimeoutException("Connect timed out"))))
                 .isEqualTo("The connection attempt failed: Connect timed out");
+        assertThat(FailureText.of(new UnknownHostException())).isEqualTo("could not resolve the host name");
         assertThat(FailureText.of(new IOException())).isEqualTo("IOException");
     }
 }

@@ -1,7 +1,6 @@
 package io.quorate.agent.postgres.session;
 
 import io.quorate.agent.core.server.Upstream;
-import io.quorate.common.host.FailureText;
 import java.net.UnknownHostException;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -28,7 +27,7 @@ public final class UpstreamRefusal {
             innermost = innermost.getCause();
         }
         if (innermost instanceof UnknownHostException) {
-            return Optional.of(FailureText.of(innermost) + " on this machine");
+            return Optional.of("the host name could not be resolved on this machine");
         }
         return innermost == refusal ? Optional.empty() : Optional.ofNullable(innermost.getMessage());
     }

@@ -95,7 +95,10 @@ class RotationTest {
         var coordinator = agents.call(N1, agents.localOperator());
         await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(coordinator.getNodeAccess(GET).getRotationObstaclesList())
-                        .containsExactly("n3: the agent does not respond (UNAVAILABLE)"));
+                        .singleElement()
+                        .asString()
+                        .startsWith("n3: the agent does not respond: ")
+                        .contains("Connection refused"));
         assertThat(step()).contains(Step.TRUSTING);
         agents.start(N3, agents.log(N3));
         awaitOnly(authority);

@@ -47,7 +47,7 @@ class DiskWritesTest {
             sectors += 2L * kilobytes[second];
             Files.writeString(
                     statistics,
-                    "   10  0  " + (2 * second * kilobytesRead) + "  5  20  0  " + sectors + "  7  0  9  12\n");
+                    "   10  0  " + (2L * second * kilobytesRead) + "  5  20  0  " + sectors + "  7  0  9  12\n");
             verdicts.add(disk.isWriting(second * 1_000_000_000L));
         }
         return verdicts;
