@@ -69,7 +69,12 @@ class DegradedIT {
             pause(SAMPLE);
             int usual = trial.commits();
             trial.cluster().network.delayFlushes(trial.primary(), Duration.ofSeconds(1));
-            trial.assertRecovery("WAL disk", usual, true);
+            // The machine's disk also has the work of the other nodes. It may count as saturated, and the hint then has
+            // no command.
+            trial.cluster().await("the primary is named", NAMED, now -> now.hasProblem("node_degraded", "WAL disk"));
+            trial.follow("clusterctl switchover");
+            trial.follow("clusterctl member set " + trial.primary() + " --no-sync --few-standbys");
+            trial.assertRecovery("WAL disk", usual, false);
         });
     }
 
