@@ -74,7 +74,8 @@ final class LeaderDuties {
     /**
      * Steps down if this leader cannot reach a majority. Ratis checks for a majority only after an election timeout
      * without any other event, so a partitioned leader that receives commands more often than that would remain leader
-     * forever.
+     * forever. A leader that is not ready yet accepts no commands and is left to Ratis. It may still be connecting to its
+     * followers, and a second election could outlast the lease.
      */
     private void stepDownWhenPartitioned(long nanos) {
         if (node.committed() != lastCommitted) {
@@ -86,8 +87,8 @@ final class LeaderDuties {
                 < tuning.electionTimeoutMax()
                         .minusMillis(LogListener.POLL_MILLIS)
                         .toNanos();
-        pollsWithoutMajority =
-                !isProven && node.lacksMajorityFor(tuning.electionTimeoutMax()) ? pollsWithoutMajority + 1 : 0;
+        boolean isPartitioned = !isProven && node.isReadyLeader() && node.lacksMajorityFor(tuning.electionTimeoutMax());
+        pollsWithoutMajority = isPartitioned ? pollsWithoutMajority + 1 : 0;
         if (pollsWithoutMajority == POLLS_UNTIL_STEP_DOWN) {
             pollsWithoutMajority = 0;
             LOG.atWarn().log("stepping down as Raft leader: could not reach a majority of the voters");

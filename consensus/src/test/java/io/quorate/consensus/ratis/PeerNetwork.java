@@ -45,6 +45,7 @@ final class PeerNetwork {
 
     private final Set<Link> partitioned = ConcurrentHashMap.newKeySet();
     private final Map<NodeId, Duration> delays = new ConcurrentHashMap<>();
+    private final Map<NodeId, Hold> holds = new ConcurrentHashMap<>();
     private final Map<Fault, Integer> injected = new ConcurrentHashMap<>();
     private final Queue<ServerCall<?, ?>> unanswered = new ConcurrentLinkedQueue<>();
     private final AtomicInteger installedSnapshots = new AtomicInteger();
@@ -67,6 +68,11 @@ final class PeerNetwork {
     /** Loses the replies to all entries of the term, but not those to heartbeats. */
     void loseAcknowledgements(long term) {
         unacknowledgedTerm = term;
+    }
+
+    /** Holds back the node's replies to the entries and heartbeats of the term, until {@code release} completes. */
+    void holdReplies(NodeId receiver, long term, CompletableFuture<?> release) {
+        holds.put(receiver, new Hold(term, release));
     }
 
     void stopDisturbing() {
@@ -179,6 +185,8 @@ final class PeerNetwork {
 
     private record Link(NodeId from, NodeId to) {}
 
+    private record Hold(long term, CompletableFuture<?> release) {}
+
     private final class ReceivingEnd implements ServerInterceptor {
         private final NodeId receiver;
 
@@ -189,17 +197,19 @@ final class PeerNetwork {
         @Override
         public <Q, A> ServerCall.Listener<Q> interceptCall(
                 ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-            ServerCall<Q, A> replies = new LossyReplies<>(call);
+            ServerCall<Q, A> replies = new LossyReplies<>(receiver, call);
             return new LossyCall<>(receiver, replies, next.startCall(replies, headers));
         }
     }
 
     /** Discards the replies on an aborted stream, as a broken connection does. */
     private final class LossyReplies<Q, A> extends ForwardingServerCall.SimpleForwardingServerCall<Q, A> {
+        private final NodeId receiver;
         private boolean isClosed;
 
-        LossyReplies(ServerCall<Q, A> call) {
+        LossyReplies(NodeId receiver, ServerCall<Q, A> call) {
             super(call);
+            this.receiver = receiver;
         }
 
         @Override
@@ -210,7 +220,18 @@ final class PeerNetwork {
         }
 
         @Override
-        public synchronized void sendMessage(A reply) {
+        public void sendMessage(A reply) {
+            Hold hold = holds.get(receiver);
+            if (hold != null
+                    && reply instanceof RaftProtos.AppendEntriesReplyProto append
+                    && append.getTerm() == hold.term()) {
+                var unused = hold.release().thenRun(() -> deliver(reply));
+            } else {
+                deliver(reply);
+            }
+        }
+
+        private synchronized void deliver(A reply) {
             if (reply instanceof RaftProtos.InstallSnapshotReplyProto snapshot
                     && snapshot.getResult() == RaftProtos.InstallSnapshotResult.SUCCESS) {
                 installedSnapshots.incrementAndGet();
