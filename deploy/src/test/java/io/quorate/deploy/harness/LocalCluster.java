@@ -464,6 +464,8 @@ public final class LocalCluster implements ObservedCluster, AutoCloseable {
     public void leave(String node) {
         List<AgentLog> logs = present().map(name -> AgentLog.of(node(name))).toList();
         crash(node, "host");
+        // Each run of clusterctl starts a JVM, which would take processor time from a Raft election.
+        await("a Raft leader without " + node, REMOVAL_TIMEOUT, ClusterStatus::isQuorum);
         awaitThat(
                 node + " leaves",
                 REMOVAL_TIMEOUT,
