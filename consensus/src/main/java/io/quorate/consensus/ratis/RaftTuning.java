@@ -6,7 +6,7 @@ import java.time.Duration;
  * The tunable Raft parameters. They must be the same on every node of a cluster.
  *
  * @param electionTimeoutMin the shortest time without a heartbeat from the leader after which an election starts
- * @param electionTimeoutMax the longest such time; a leader that cannot reach a majority for this long steps down
+ * @param electionTimeoutMax the longest such time; a ready leader that cannot reach a majority for this long steps down
  * @param snapshotThreshold the number of log entries between two snapshots (each command takes two entries)
  * @param logSegmentBytes the size of a log segment file; only whole segments are purged, and the open segment is kept
  *     on the heap
