@@ -93,7 +93,11 @@ class MissingVolumeIT {
         cluster.names().forEach(node -> unmount(mountPoint(node, WAL)));
         cluster.names().forEach(cluster::start);
         cluster.names().forEach(node -> awaitWaiting(node, mountPoint(node, WAL)));
-        assertThat(cluster.run("clusterctl", "status").output()).contains("the election continues by itself");
+        // Each agent reports its volume before the voters have a coordinator, which explains the election.
+        cluster.awaitThat(
+                "the status explains the election",
+                TIMEOUT,
+                () -> cluster.run("clusterctl", "status").output().contains("the election continues by itself"));
         cluster.names().forEach(node -> mount(node, WAL));
         assertThat(count(primary())).isEqualTo(rows);
     }
