@@ -129,7 +129,7 @@ class ServerBackupsIT {
     /** Runs the statement, switches the WAL segment, and returns the segment's name once it has been archived. */
     private String archived(String statement) {
         a.execute(statement);
-        String segment = a.query("SELECT pg_walfile_name(pg_switch_wal())").get(0);
+        String segment = a.completeSegment();
         servers.await(
                 () -> Files.exists(a.dataFile("pg_wal/archive_status/" + segment + ".done")),
                 () -> segment + " is archived");

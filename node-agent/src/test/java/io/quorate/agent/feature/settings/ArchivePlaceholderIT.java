@@ -50,7 +50,7 @@ class ArchivePlaceholderIT {
     @Test
     void the_placeholder_is_silent_and_a_real_command_needs_no_restart() throws Exception {
         ServerArchive archiving = a.upkeep().archive();
-        String discarded = switchWal(a);
+        String discarded = a.completeSegment();
         awaitArchiver(a);
         assertThat(archiving.poll(List.of(), LIMIT)).isEmpty();
         assertThat(archiving.mark()).isEmpty();
@@ -58,7 +58,7 @@ class ArchivePlaceholderIT {
         assertThat(a.server().problems()).isEmpty();
 
         apply(a, archivingTo(archive));
-        String archived = switchWal(a);
+        String archived = a.completeSegment();
         awaitArchiver(a);
 
         assertThat(archive.resolve(archived)).exists();
@@ -80,9 +80,9 @@ class ArchivePlaceholderIT {
         b.nodeSettings().recorded(archivingTo(archive));
 
         servers.promote(b, 3);
-        String first = switchWal(b);
+        String first = b.completeSegment();
         apply(b, archivingTo(archive));
-        switchWal(b);
+        b.completeSegment();
         awaitArchiver(b);
 
         assertThat(archive.resolve("00000003.history")).exists();
@@ -128,12 +128,6 @@ class ArchivePlaceholderIT {
     private static void apply(TestServer node, SettingsVersion version) throws IOException, InterruptedException {
         node.nodeSettings().recorded(version);
         node.nodeSettings().apply(version, LIMIT);
-    }
-
-    /** Completes a segment, and returns its name. */
-    private static String switchWal(TestServer node) {
-        node.execute("SELECT pg_create_restore_point('point')");
-        return node.query("SELECT pg_walfile_name(pg_switch_wal())").get(0);
     }
 
     private void awaitArchiver(TestServer node) {

@@ -164,7 +164,7 @@ public final class BackedUpServer implements AutoCloseable {
     /** Writes into a segment, completes it and returns its name. */
     String completeSegment() {
         primary.execute("INSERT INTO t SELECT max(id) + 1 FROM t");
-        return primary.query("SELECT pg_walfile_name(pg_switch_wal())").get(0);
+        return primary.completeSegment();
     }
 
     public String archiveSegment() {

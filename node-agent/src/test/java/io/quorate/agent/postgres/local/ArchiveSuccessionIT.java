@@ -278,7 +278,7 @@ class ArchiveSuccessionIT {
         assertThat(poll(a.upkeep().archive())).hasSizeLessThan(2);
         ServerArchive archiving = new ServerRepair(a.restartAgent().context()).archive();
         a.execute("INSERT INTO t SELECT generate_series(1, 1000)");
-        String end = a.query("SELECT pg_walfile_name(pg_switch_wal())").get(0);
+        String end = a.completeSegment();
         awaitWhilePolling(
                 archiving, () -> isCompleteUpTo(5, archiving) && files(archive).contains(end));
 
@@ -376,7 +376,7 @@ class ArchiveSuccessionIT {
         awaitEvent(archiving);
 
         b.execute("INSERT INTO t SELECT generate_series(1, 1000)");
-        String end = b.query("SELECT pg_walfile_name(pg_switch_wal())").get(0);
+        String end = b.completeSegment();
 
         awaitArchivedWhilePolling(archiving, end);
     }
@@ -396,7 +396,7 @@ class ArchiveSuccessionIT {
         awaitEvent(archiving);
 
         b.execute("INSERT INTO t SELECT generate_series(1, 1000)");
-        String end = b.query("SELECT pg_walfile_name(pg_switch_wal())").get(0);
+        String end = b.completeSegment();
 
         awaitArchivedWhilePolling(archiving, end);
     }
@@ -522,7 +522,7 @@ class ArchiveSuccessionIT {
         List<String> names = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             primary.execute("INSERT INTO t VALUES (0)");
-            names.addAll(primary.query("SELECT pg_walfile_name(pg_switch_wal())"));
+            names.add(primary.completeSegment());
         }
         primary.execute("INSERT INTO t VALUES (0)");
         return names;

@@ -285,6 +285,17 @@ public final class TestServer {
         }
     }
 
+    /**
+     * Completes the current WAL segment and returns its name. The result of pg_switch_wal would not do: the checkpoint
+     * after a promotion can switch just before it, and PostgreSQL 17 and later then name the next segment.
+     */
+    public String completeSegment() {
+        String name =
+                query("SELECT pg_walfile_name(pg_create_restore_point('test'))").get(0);
+        execute("SELECT pg_switch_wal()");
+        return name;
+    }
+
     /** Runs statements without a result as the superuser over the private socket. */
     public void execute(String sql) {
         executeIn(UpstreamConfig.DATABASE, sql);

@@ -129,7 +129,7 @@ class FreshRestoreIT {
 
     /** Switches to a new WAL segment, and returns the name of the previous one once it is archived. */
     private String archive() {
-        String segment = value("SELECT pg_walfile_name(pg_switch_wal())");
+        String segment = origin.completeSegment();
         awaitArchived(origin, segment);
         return segment;
     }
