@@ -62,9 +62,6 @@ public final class PgBackRest {
     /** The exit code of pgBackRest when another process holds a lock that it needs. */
     private static final int LOCKED = 50;
 
-    private static final Duration LOCK_WAIT = Duration.ofSeconds(10);
-    private static final Duration LOCK_RETRY = Duration.ofMillis(200);
-
     /** The exit codes for a wrong checksum, and for a file that cannot be decompressed, parsed or decrypted. */
     private static final Set<Integer> CORRUPT_FILE = Set.of(26, 29, 95);
 
@@ -293,12 +290,14 @@ public final class PgBackRest {
     void annotate(String label, String key, String value, Deadline deadline)
             throws OperationFailed, InterruptedException {
         List<String> more = List.of(plan.repoOption(), "--set=" + label, "--annotation=" + key + "=" + value);
-        require("annotate", run("annotate", more, phase -> {}, deadline));
+        RepositoryLocked.retry(deadline, () -> require("annotate", run("annotate", more, phase -> {}, deadline)));
     }
 
     /** Creates the stanza for this node's database system in every repository that lacks it. The caller decides whether that is allowed: see {@link StanzaRecord}. */
     public void createStanza(Deadline deadline) throws OperationFailed, InterruptedException {
-        require("stanza-create", changeStanza("stanza-create", deadline));
+        List<String> server = server(deadline);
+        RepositoryLocked.retry(
+                deadline, () -> require("stanza-create", run("stanza-create", server, phase -> {}, deadline)));
     }
 
     /**
@@ -322,22 +321,7 @@ public final class PgBackRest {
     /** Makes the stanza in every repository accept WAL and backups of this node's database system. */
     void upgradeStanza(Deadline deadline) throws OperationFailed, InterruptedException {
         // The name stanza-upgrade would be misleading in a message after a restore.
-        require("could not update the stanza", changeStanza("stanza-upgrade", deadline));
-    }
-
-    /**
-     * Runs a command that changes the stanza, and repeats it while the stanza is locked. With a repository host or
-     * asynchronous archiving, each attempt to archive WAL holds that lock, and pgBackRest does not wait for it.
-     */
-    private ProgramRun changeStanza(String command, Deadline deadline) throws OperationFailed, InterruptedException {
-        List<String> server = server(deadline);
-        Deadline lockWait = deadline.atMost(LOCK_WAIT);
-        ProgramRun run = run(command, server, phase -> {}, deadline);
-        while (run.exitCode() == LOCKED && !lockWait.hasPassed()) {
-            Thread.sleep(LOCK_RETRY.toMillis());
-            run = run(command, server, phase -> {}, deadline);
-        }
-        return run;
+        require("could not update the stanza", run("stanza-upgrade", server(deadline), phase -> {}, deadline));
     }
 
     String foreignStanzaMessage(long system) {
@@ -643,6 +627,9 @@ public final class PgBackRest {
     }
 
     private static void require(String command, ProgramRun run) throws OperationFailed {
+        if (run.exitCode() == LOCKED) {
+            throw new RepositoryLocked(failure(command, run));
+        }
         if (!run.isSuccess()) {
             throw new OperationFailed(failure(command, run));
         }

@@ -65,7 +65,8 @@ public final class StanzaChanges {
             stanza.noteExisting(Optional.empty(), Instant.now());
         }
         if (tool.needsUpgrade(earlier, deadline)) {
-            upgrade(plan, earlier, deadline);
+            // The checks are repeated too, because the holder of the lock may have changed the stanza.
+            RepositoryLocked.retry(deadline, () -> upgrade(plan, earlier, deadline));
         }
     }
 
