@@ -72,7 +72,7 @@
     <dependency>
       <groupId>com.zaxxer</groupId>
       <artifactId>HikariCP</artifactId>
-      <version>5.1.0</version>
+      <version>7.1.0</version>
       <scope>test</scope>
     </dependency>
     <!-- A consumer of a logical replication slot. -->

@@ -1,11 +1,11 @@
-# Image of a cluster node: the agent, with PostgreSQL and Java from the base image's distribution. Built by deploy/image/build.
+# Image of a cluster node: the agent, with Java and with PostgreSQL from the base image's distribution. Built by deploy/image/build.
 #
 # Layers that rarely change come first, so that a change to Quorate rebuilds only the last layers.
 ARG BASE=debian:bookworm-slim
 FROM ${BASE}
 
-# Java 17 or later is required, which is not the default in every Debian suite.
-ARG JAVA=default-jre-headless
+# The package with Java 25 or later. Debian 12 has none, so for that base the name is empty, and the directory java holds a runtime.
+ARG JAVA=openjdk-25-jre-headless
 
 # The user is created first so that its UID is the same in every image, because volumes outlive images. The PostgreSQL package must not
 # create a cluster, and the private key installed with it is removed so that containers do not share it. The Java package creates links in
@@ -15,9 +15,10 @@ RUN groupadd --system --gid 999 postgres \
     && mkdir -p /etc/postgresql-common /usr/share/man/man1 \
     && echo 'create_main_cluster = false' >/etc/postgresql-common/createcluster.conf \
     && apt-get update \
-    && DEBIAN_FRONTEND=noninteractive apt-get -y --no-install-recommends install bash "${JAVA}" postgresql tini \
+    && DEBIAN_FRONTEND=noninteractive apt-get -y --no-install-recommends install bash ${JAVA} postgresql tini \
     && rm -f /etc/ssl/private/ssl-cert-snakeoil.key /etc/ssl/certs/ssl-cert-snakeoil.pem \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/*
+COPY java /
 
 # With three volumes, the agent can distinguish the loss of one volume from a new node. The data directory is one level below its volume,
 # because a clone renames the old data directory and a mount point cannot be renamed.

@@ -1,6 +1,8 @@
 # Sourced by the scripts of this folder (bash). Finds the tools that they need, and installs on Debian and Ubuntu what is missing.
 
-oldest_java=17
+oldest_java=25
+oldest_maven=3.10
+oldest_node=26
 oldest_postgresql=13
 new_cluster_settings=/etc/postgresql-common/createcluster.conf
 service_policy=/usr/sbin/policy-rc.d
@@ -72,7 +74,7 @@ find_jdk() {
         printf '%s\n' "$JAVA_HOME"
         return
     fi
-    for home in "$(dirname "$(dirname "$(readlink -f "$(command -v javac || echo /none/bin/javac)")")")" /usr/lib/jvm/*; do
+    for home in "$(dirname "$(dirname "$(readlink -f "$(command -v javac || echo /none/bin/javac)")")")" /usr/lib/jvm/* "$(fetched_jdk)/lib/jvm"; do
         if is_usable_jdk "$home"; then
             printf '%s\n' "$home"
             return
@@ -176,7 +178,7 @@ install_jdk() {
     if is_in_archive "openjdk-$oldest_java-jdk-headless"; then
         apt_install "openjdk-$oldest_java-jdk-headless"
     else
-        apt_install default-jdk-headless
+        install_conda_jdk
     fi
 }
 
@@ -214,10 +216,53 @@ fetched_seaweedfs() { printf '%s\n' "$(cache_directory)/seaweedfs"; }
 find_seaweedfs() { command -v weed || { [[ -e $(fetched_seaweedfs)/fetched ]] && printf '%s\n' "$(fetched_seaweedfs)/bin/weed"; }; }
 install_seaweedfs() { install_from_conda SeaweedFS "$(fetched_seaweedfs)" seaweedfs=4.18; }
 
-# Debian 12 has no Java 25, the newest version with long-term support. Its dependencies serve only graphical programs.
-fetched_java25() { printf '%s\n' "$(cache_directory)/java25"; }
-find_java25() { [[ -e $(fetched_java25)/fetched ]] && printf '%s\n' "$(fetched_java25)/lib/jvm"; }
-install_java25() { install_from_conda 'Java 25' "$(fetched_java25)" --no-deps openjdk=25; }
+# Debian 12 has no Java 25. The dependencies of this package serve only graphical programs.
+fetched_jdk() { printf '%s\n' "$(cache_directory)/java$oldest_java"; }
+find_conda_jdk() { [[ -e $(fetched_jdk)/fetched ]] && printf '%s\n' "$(fetched_jdk)/lib/jvm"; }
+install_conda_jdk() { install_from_conda "Java $oldest_java" "$(fetched_jdk)" --no-deps "openjdk=$oldest_java"; }
+
+# Copies the runtime of that JDK into the root directory of an image, where the launchers find it. Argument: ROOT
+copy_java_runtime() {
+    local home=$1/usr/lib/jvm/java-$oldest_java
+    find_conda_jdk >/dev/null || install_conda_jdk
+    (umask 022 && mkdir -p "$home")
+    tar -C "$(find_conda_jdk)" -c --mode=u=rwX,go=rX --exclude=src.zip bin/java conf legal lib release | tar -C "$home" -xp --no-same-owner
+}
+
+# Debian has no recent Maven, but its Maven can download one from the repository that the user has configured.
+maven_release=3.10.3
+fetched_maven() { printf '%s\n' "$(cache_directory)/apache-maven-$maven_release"; }
+
+has_maven() {
+    local version
+    [[ ! -x $(fetched_maven)/bin/mvn ]] || return 0
+    have mvn && version=$(mvn -B --version 2>/dev/null | sed -n 's/.*Apache Maven \([0-9.]*\).*/\1/p') &&
+        printf '%s\n' "$oldest_maven" "$version" | sort --check=quiet --version-sort
+}
+
+install_maven() (
+    have mvn || apt_install maven
+    say "downloading Maven $maven_release"
+    download=$(mktemp -d)
+    trap 'rm -rf "$download"' EXIT
+    cd "$download" || exit
+    JAVA_HOME=$(find_jdk) mvn -B -q dependency:copy "-Dartifact=org.apache.maven:apache-maven:$maven_release:tar.gz:bin" -DoutputDirectory=. >&2 ||
+        die "could not download Maven $maven_release: see the messages above"
+    tar -xzf apache-maven-*.tar.gz --no-same-owner
+    mkdir -p "$(cache_directory)"
+    mv "apache-maven-$maven_release" "$(cache_directory)"
+)
+
+fetched_node() { printf '%s\n' "$(cache_directory)/node$oldest_node"; }
+install_node() { install_from_conda Node.js "$(fetched_node)" "nodejs=$oldest_node"; }
+
+find_node() {
+    if have node && (($(node --print 'parseInt(process.versions.node)') >= oldest_node)); then
+        command -v node
+    else
+        [[ -e $(fetched_node)/fetched ]] && printf '%s\n' "$(fetched_node)/bin/node"
+    fi
+}
 
 # Arguments: NAME DIRECTORY [OPTION]... PACKAGE
 install_from_conda() {
@@ -257,7 +302,7 @@ ensure() {
     for tool in "$@"; do
         case $tool in
             jdk) find_jdk >/dev/null || missing+=(jdk) packages+=("openjdk-$oldest_java-jdk-headless (or a later JDK)") ;;
-            maven) have mvn || missing+=(maven) packages+=(maven) ;;
+            maven) has_maven || missing+=(maven) packages+=("Maven $oldest_maven or later") ;;
             postgresql)
                 find_postgresql >/dev/null ||
                     missing+=(postgresql) packages+=("postgresql (with 'create_main_cluster = false' in $new_cluster_settings)")
@@ -268,7 +313,7 @@ ensure() {
             libfuse3-dev) [[ -e /usr/include/fuse3/fuse.h ]] || missing+=(libfuse3-dev) packages+=(libfuse3-dev) ;;
             e2fsprogs) have mkfs.ext4 || missing+=(e2fsprogs) packages+=(e2fsprogs) ;;
             rust-coreutils) [[ -e /usr/lib/cargo/bin/coreutils/sleep ]] || missing+=(rust-coreutils) packages+=(rust-coreutils) ;;
-            java25) find_java25 >/dev/null || missing+=(java25) packages+=("openjdk 25 (from conda-forge)") ;;
+            node) find_node >/dev/null || missing+=(node) packages+=("Node.js $oldest_node or later") ;;
             repmgr) have repmgr || missing+=(repmgr) packages+=(repmgr) ;;
             vde-switch) have vde_switch || missing+=(vde-switch) packages+=(vde-switch) ;;
             vde-wirefilter) have wirefilter || missing+=(vde-wirefilter) packages+=(vde-wirefilter) ;;
@@ -291,7 +336,7 @@ ensure() {
             mkdocs) { have mkdocs && [[ $(mkdocs build --help) == *material* ]]; } || missing+=(mkdocs) packages+=(mkdocs mkdocs-material) ;;
             libfaketime) compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1' >/dev/null || missing+=(libfaketime) packages+=(libfaketime) ;;
             docker) { have docker && have dockerd; } || missing+=(docker) packages+=("docker.io (or another Docker engine)") ;;
-            *) die "invalid value \"$tool\" for ensure: expected one of jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, systemd-container, docker, docker-compose, haproxy, keepalived, pgbouncer, prometheus, chromium, mkdocs, curl, pgbackrest, libfaketime, libfuse3-dev, locales, patchelf, repmgr, shellcheck, tini, vde-switch, vde-wirefilter, apt-utils, createrepo-c, dnf, gnupg, jq, openssh-client, openssl, qemu-system-x86, qemu-user-static, rpm, rust-coreutils, java25, seaweedfs" ;;
+            *) die "invalid value \"$tool\" for ensure: expected one of jdk, maven, postgresql, iproute2, e2fsprogs, xfsprogs, debootstrap, systemd-container, docker, docker-compose, haproxy, keepalived, pgbouncer, prometheus, chromium, mkdocs, curl, pgbackrest, libfaketime, libfuse3-dev, locales, patchelf, repmgr, shellcheck, tini, vde-switch, vde-wirefilter, apt-utils, createrepo-c, dnf, gnupg, jq, openssh-client, openssl, qemu-system-x86, qemu-user-static, rpm, rust-coreutils, node, seaweedfs" ;;
         esac
     done
     if ((${#missing[@]} == 0)); then
@@ -306,7 +351,7 @@ ensure() {
         case $tool in
             gcc) apt_install gcc libc6-dev ;;
             rust-coreutils) apt_install "$tool" ;;
-            maven | iproute2 | e2fsprogs | xfsprogs | debootstrap | systemd-container | curl | docker-compose | libfaketime | locales | pgbackrest | patchelf | shellcheck | tini | repmgr | vde-*) apt_install "$tool" ;;
+            iproute2 | e2fsprogs | xfsprogs | debootstrap | systemd-container | curl | docker-compose | libfaketime | locales | pgbackrest | patchelf | shellcheck | tini | repmgr | vde-*) apt_install "$tool" ;;
             apt-utils | createrepo-c | dnf | gnupg | iptables | jq | libfuse3-dev | openssl | rpm) apt_install "$tool" ;;
             openssh-client | qemu-*) apt_install "$tool" ;;
             *) "install_$tool" ;;
@@ -318,4 +363,5 @@ ensure() {
 use_jdk() {
     JAVA_HOME=$(find_jdk) || die "could not find a JDK $oldest_java or later"
     export JAVA_HOME
+    [[ ! -x $(fetched_maven)/bin/mvn ]] || PATH=$(fetched_maven)/bin:$PATH
 }

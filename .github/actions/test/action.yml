@@ -10,7 +10,7 @@ runs:
     - uses: actions/setup-java@v4
       with:
         distribution: temurin
-        java-version: 17
+        java-version: 25
     # The tests download other PostgreSQL versions with micromamba.
     - uses: mamba-org/setup-micromamba@v2
     - shell: bash

@@ -1,7 +1,7 @@
 # Sourced by the launchers. Sets `java` (the program), `java_version` and `java_major` (its feature version), or explains and ends. Each program
 # that is started on the way costs a command a millisecond or two, so the shell does what it can by itself.
 
-oldest_java=17
+oldest_java=25
 
 refuse() {
     echo "${0##*/}: $1" >&2
@@ -53,9 +53,8 @@ fi
 [ "$java_major" -ge "$oldest_java" ] || refuse "'$java' is version $java_version; Java $oldest_java or later is required"
 
 # By default, the JVM starts programs through lib/jspawnhelper, which rejects the running JVM once a Java update has replaced that file
-# (JDK-8325621). VFORK and FORK need no helper. FORK can fail when memory overcommit is disabled, but Java 25 deprecates VFORK.
-launch_mechanism=-Djdk.lang.Process.launchMechanism=VFORK
-[ "$java_major" -lt 25 ] || launch_mechanism=-Djdk.lang.Process.launchMechanism=FORK
+# (JDK-8325621). FORK needs no helper.
+launch_mechanism=-Djdk.lang.Process.launchMechanism=FORK
 
 # In the locale C, Java replaces non-ASCII characters in arguments and file names. It also uses that locale if any LC_ variable names a locale
 # that is not installed, which is common after an SSH login. LANGUAGE would translate the system's error messages, which the agent reads.

@@ -130,7 +130,7 @@ final class RecoveryPlanner {
                                 + "), but every survivor must respond; nothing was changed. If this node is lost too, add it to --lost");
             }
 
-            /** Treats an unknown outcome as unreached, because a planning request changes nothing. */
+            /* Treats an unknown outcome as unreached, because a planning request changes nothing. */
             @Override
             public Outcome<PlanRecoveryReply> unknown(String reason) {
                 return unreached(reason);

@@ -27,7 +27,7 @@ class LauncherTest {
             Path.of(System.getProperty("basedir", "")).resolve("src/main");
 
     private static final int UNPRIVILEGED_UID = 65_534;
-    private static final String VFORK = "-Djdk.lang.Process.launchMechanism=VFORK";
+    private static final String FORK = "-Djdk.lang.Process.launchMechanism=FORK";
 
     @TempDir
     Path folder;
@@ -50,11 +50,13 @@ class LauncherTest {
 
     @Test
     void the_agent_is_started_with_its_libraries_options_and_arguments() throws IOException {
-        environment.put("JAVA_HOME", java("17.0.15"));
+        environment.put("JAVA_HOME", java("25.0.3"));
         assertThat(start("quorate-agent", "--config", "/etc/a file.yaml")
                         .output()
                         .lines())
                 .containsExactly(
+                        "--sun-misc-unsafe-memory-access=allow",
+                        "--enable-native-access=ALL-UNNAMED",
                         "-Xmx128m",
                         "-Xms32m",
                         "-Xmn4m",
@@ -75,7 +77,7 @@ class LauncherTest {
                         "-XX:ServiceThreadCleanupInterval=10000",
                         "-Dquorate.home=" + home,
                         "-XX:OnOutOfMemoryError=kill -KILL %p",
-                        VFORK,
+                        FORK,
                         "-cp",
                         home + "/lib/agent/*",
                         "io.quorate.agent.AgentMain",
@@ -89,7 +91,7 @@ class LauncherTest {
         Path program = Files.writeString(
                 folder.resolve("Big.java"),
                 "class Big { public static void main(String[] a) { a = new String[1 << 28]; } }");
-        String javaHome = java("17.0.15");
+        String javaHome = java("25.0.3");
         // The real JVM gets all options, and runs the program instead of the agent's main class.
         Files.writeString(
                 Path.of(javaHome, "bin/java"),
@@ -106,7 +108,7 @@ class LauncherTest {
 
     @Test
     void the_agent_uses_one_malloc_arena_unless_the_operator_sets_a_number() throws IOException {
-        String javaHome = java("17.0.15");
+        String javaHome = java("25.0.3");
         Files.writeString(Path.of(javaHome, "bin/java"), "#!/bin/sh\necho \"[$MALLOC_ARENA_MAX] $1\"\n");
         environment.put("JAVA_HOME", javaHome);
         assertThat(start("quorate-agent", "run").output())
@@ -118,7 +120,7 @@ class LauncherTest {
 
     @Test
     void letters_beyond_ascii_reach_java_in_every_locale() throws IOException {
-        String javaHome = java("17.0.15");
+        String javaHome = java("25.0.3");
         Files.writeString(Path.of(javaHome, "bin/java"), "#!/bin/sh\necho \"$LC_ALL\"\n");
         environment.put("JAVA_HOME", javaHome);
         for (String launcher : List.of("quorate-agent", "clusterctl")) {
@@ -133,7 +135,7 @@ class LauncherTest {
 
     @Test
     void a_launcher_finds_its_distribution_by_a_relative_path_despite_cdpath() throws IOException {
-        environment.put("JAVA_HOME", java("17.0.15"));
+        environment.put("JAVA_HOME", java("25.0.3"));
         environment.put("CDPATH", ".");
         for (String launcher : List.of("quorate-agent", "clusterctl")) {
             CommandRun run = CommandRun.of(
@@ -144,7 +146,7 @@ class LauncherTest {
 
     @Test
     void only_conflicting_options_are_removed_from_the_java_variables_of_the_host() throws IOException {
-        String javaHome = java("17.0.15");
+        String javaHome = java("25.0.3");
         Files.writeString(
                 Path.of(javaHome, "bin/java"),
                 "#!/bin/sh\necho \"$JAVA_TOOL_OPTIONS|$JDK_JAVA_OPTIONS|$_JAVA_OPTIONS\"\n");
@@ -164,9 +166,9 @@ class LauncherTest {
         for (String program : List.of("agent", "clusterctl")) {
             Path record = record(program);
             String launcher = program.equals("agent") ? "quorate-agent" : program;
-            environment.put("JAVA_HOME", java("17.0.15"));
+            environment.put("JAVA_HOME", java("25.0.3"));
             assertThat(start(launcher).output().lines()).contains("-XX:SharedArchiveFile=" + record);
-            environment.put("JAVA_HOME", java("17.0.16"));
+            environment.put("JAVA_HOME", java("25.0.4"));
             assertThat(start(launcher).output()).doesNotContain("SharedArchiveFile");
         }
     }
@@ -175,7 +177,7 @@ class LauncherTest {
     void a_class_archive_is_not_used_if_another_user_can_modify_or_replace_it() throws IOException {
         Path record = record("clusterctl");
         Path lib = record.resolveSibling("");
-        environment.put("JAVA_HOME", java("17.0.15"));
+        environment.put("JAVA_HOME", java("25.0.3"));
         for (Path path : List.of(record, lib, home)) {
             Set<PosixFilePermission> before = Files.getPosixFilePermissions(path);
             Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwxrwxrwx"));
@@ -191,7 +193,7 @@ class LauncherTest {
     @Test
     void a_class_archive_is_not_used_with_newer_jars() throws IOException {
         Path record = record("clusterctl");
-        environment.put("JAVA_HOME", java("17.0.15"));
+        environment.put("JAVA_HOME", java("25.0.3"));
         assertThat(start("clusterctl").output()).contains("SharedArchiveFile");
         // tar restores the modification time of the build.
         Path jars = record.resolveSibling("client");
@@ -204,7 +206,7 @@ class LauncherTest {
     @Requires(root = true)
     void a_class_archive_owned_by_another_user_is_not_used() throws IOException {
         Path record = record("clusterctl");
-        environment.put("JAVA_HOME", java("17.0.15"));
+        environment.put("JAVA_HOME", java("25.0.3"));
         for (Path path : List.of(record, record.resolveSibling(""), home)) {
             Files.setAttribute(path, "unix:uid", UNPRIVILEGED_UID);
             assertThat(start("clusterctl").output()).as(path.toString()).doesNotContain("SharedArchiveFile");
@@ -216,7 +218,7 @@ class LauncherTest {
     @Test
     void root_does_not_use_the_class_archive_of_the_agent() throws IOException {
         Path record = record("agent");
-        environment.put("JAVA_HOME", java("17.0.15"));
+        environment.put("JAVA_HOME", java("25.0.3"));
         reportUserId(UNPRIVILEGED_UID);
         assertThat(start("quorate-agent", "stop").output()).contains(record.toString());
         reportUserId(0);
@@ -226,7 +228,7 @@ class LauncherTest {
     @Test
     void the_class_archive_of_the_agent_is_not_used_if_the_user_is_unknown() throws IOException {
         Path record = record("agent");
-        environment.put("JAVA_HOME", java("17.0.15"));
+        environment.put("JAVA_HOME", java("25.0.3"));
         reportUserId(UNPRIVILEGED_UID);
         Files.writeString(folder.resolve("stubs/id"), "#!/bin/sh\nexit 1\n");
         assertThat(start("quorate-agent", "stop").output()).endsWith("stop\n").doesNotContain(record.toString());
@@ -237,7 +239,7 @@ class LauncherTest {
     @Requires(root = true)
     void only_postgres_uses_the_installed_class_archive_of_the_agent(String user, boolean isUsed) throws IOException {
         Path record = record("agent");
-        environment.put("JAVA_HOME", java("17.0.15"));
+        environment.put("JAVA_HOME", java("25.0.3"));
         assertThat(CommandRun.of(environment, List.of("chmod", "-R", "go+rX", folder.toString())))
                 .isEqualTo(new CommandRun(0, ""));
 
@@ -266,25 +268,18 @@ class LauncherTest {
 
     private Path record(String program) throws IOException {
         Path jars = Files.createDirectories(home.resolve("lib").resolve(program.equals("agent") ? program : "client"));
-        return Files.createFile(jars.resolveSibling(program + "-java17.0.15.jsa"));
-    }
-
-    @Test
-    void enables_native_access_on_newer_java_versions() throws IOException {
-        environment.put("JAVA_HOME", java("25.0.3"));
-        assertThat(start("quorate-agent").output().lines())
-                .contains("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow", "-Xmx128m");
+        return Files.createFile(jars.resolveSibling(program + "-java25.0.3.jsa"));
     }
 
     @Test
     void options_of_the_environment_replace_the_default_ones() throws IOException {
-        environment.put("JAVA_HOME", java("17"));
+        environment.put("JAVA_HOME", java("25"));
         environment.put("QUORATE_AGENT_JAVA_OPTS", "-Xmx1g -Da=b");
         environment.put("CLUSTERCTL_JAVA_OPTS", "-Xmx2g");
         assertThat(start("quorate-agent").output().lines())
-                .startsWith("-Xmx1g", "-Da=b", "-Dquorate.home=" + home)
+                .containsSequence("-Xmx1g", "-Da=b", "-Dquorate.home=" + home)
                 .doesNotContain("-Xmx128m");
-        assertThat(start("clusterctl").output().lines()).startsWith("-Xmx2g", VFORK, "-cp");
+        assertThat(start("clusterctl").output().lines()).startsWith("-Xmx2g", FORK, "-cp");
     }
 
     @Test
@@ -293,23 +288,33 @@ class LauncherTest {
         environment.put("CLUSTERCTL_JAVA_OPTS", "-Xmx2g");
 
         for (String launcher : List.of("quorate-agent", "clusterctl")) {
-            environment.put("JAVA_HOME", java("21.0.7"));
-            assertThat(start(launcher).output().lines()).contains(VFORK);
-
             environment.put("JAVA_HOME", java("25.0.3"));
-            assertThat(start(launcher).output().lines()).contains("-Djdk.lang.Process.launchMechanism=FORK");
+            assertThat(start(launcher).output().lines()).contains(FORK);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, FORK", "2, VFORK"})
+    void the_agent_does_not_fork_without_memory_overcommit(int mode, String mechanism) throws IOException {
+        Path setting = Files.writeString(folder.resolve("overcommit"), mode + "\n");
+        Path launcher = home.resolve("bin/quorate-agent");
+        Files.writeString(
+                launcher, Files.readString(launcher).replace("/proc/sys/vm/overcommit_memory", setting.toString()));
+        environment.put("JAVA_HOME", java("25.0.3"));
+
+        assertThat(start("quorate-agent", "run").output().lines())
+                .contains("-Djdk.lang.Process.launchMechanism=" + mechanism);
     }
 
     @Test
     void the_exit_code_is_that_of_the_program() throws IOException {
-        environment.put("JAVA_HOME", java("17"));
+        environment.put("JAVA_HOME", java("25"));
         assertThat(start("clusterctl", "exit", "3").exitCode()).isEqualTo(3);
     }
 
     @Test
     void clusterctl_is_started_with_options_for_fast_startup() throws IOException {
-        environment.put("JAVA_HOME", java("17.0.15"));
+        environment.put("JAVA_HOME", java("25.0.3"));
         assertThat(start("clusterctl", "status").output().lines())
                 .containsExactly(
                         "-XX:TieredStopAtLevel=1",
@@ -319,7 +324,7 @@ class LauncherTest {
                         "-XX:CompileCommand=CompileThresholdScaling,java.lang.Math::*ultiplyHigh,0.03",
                         "-XX:+UseSerialGC",
                         "-XX:-UsePerfData",
-                        VFORK,
+                        FORK,
                         "-cp",
                         home + "/lib/client/*",
                         "io.quorate.client.cli.ClusterctlMain",
@@ -328,7 +333,7 @@ class LauncherTest {
 
     @Test
     void a_launcher_finds_its_distribution_through_symbolic_links() throws IOException {
-        environment.put("JAVA_HOME", java("17"));
+        environment.put("JAVA_HOME", java("25"));
         Path first = Files.createSymbolicLink(folder.resolve("first"), home.resolve("bin/clusterctl"));
         Path second = Files.createSymbolicLink(folder.resolve("second"), first.getFileName());
         for (List<String> command : List.of(
@@ -343,7 +348,7 @@ class LauncherTest {
 
     @Test
     void java_is_found_on_the_path_and_queried_for_its_version_without_a_release_file() throws IOException {
-        Path bin = Path.of(java("17.0.15"), "bin");
+        Path bin = Path.of(java("25.0.3"), "bin");
         Files.delete(bin.resolveSibling("release"));
         environment.put("PATH", bin + ":/usr/bin:/bin");
         assertThat(start("clusterctl", "status").output().lines()).endsWith("status");
@@ -351,14 +356,14 @@ class LauncherTest {
 
     @Test
     void rejects_an_older_java_and_states_the_required_version() throws IOException {
-        for (String version : List.of("11.0.2", "1.8.0_392")) {
+        for (String version : List.of("21.0.7", "1.8.0_392")) {
             environment.put("JAVA_HOME", java(version));
             for (String launcher : List.of("clusterctl", "quorate-agent")) {
                 CommandRun run = start(launcher);
                 assertThat(run.exitCode()).isEqualTo(69);
                 assertThat(run.output())
                         .startsWith(launcher + ": ")
-                        .contains("is version " + version + "; Java 17 or later is required");
+                        .contains("is version " + version + "; Java 25 or later is required");
             }
         }
     }
@@ -367,13 +372,11 @@ class LauncherTest {
     void an_installed_java_replaces_a_default_that_is_too_old() throws IOException {
         Path finder = home.resolve("libexec/find-java.sh");
         Files.writeString(finder, Files.readString(finder).replace("/usr/lib/jvm", folder.toString()));
-        environment.put("PATH", java("11.0.2") + "/bin:/usr/bin:/bin");
-        assertThat(start("clusterctl").output()).contains("is version 11.0.2; Java 17 or later is required");
+        environment.put("PATH", java("21.0.7") + "/bin:/usr/bin:/bin");
+        assertThat(start("clusterctl").output()).contains("is version 21.0.7; Java 25 or later is required");
 
         java("25.0.3");
-        assertThat(start("clusterctl", "*").output().lines())
-                .contains("-Djdk.lang.Process.launchMechanism=FORK")
-                .endsWith("*");
+        assertThat(start("clusterctl", "*").output().lines()).contains(FORK).endsWith("*");
     }
 
     @Test
@@ -383,7 +386,7 @@ class LauncherTest {
         assertThat(run.exitCode()).isEqualTo(69);
         assertThat(run.output())
                 .isEqualTo(
-                        "clusterctl: invalid value \"/nowhere\" for JAVA_HOME: expected the home directory of Java 17 or later, but it has no bin/java\n");
+                        "clusterctl: invalid value \"/nowhere\" for JAVA_HOME: expected the home directory of Java 25 or later, but it has no bin/java\n");
     }
 
     private CommandRun start(String launcher, String... arguments) {

@@ -11,6 +11,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -23,6 +24,8 @@ class LocalScriptsTest {
     private static final String NOTHING_IS_INSTALLED = """
             find_jdk() { return 1; }
             find_postgresql() { return 1; }
+            has_maven() { return 1; }
+            install_from_conda() { echo "conda ${*: -1}"; }
             have() { [[ $1 == apt-get ]]; }
             apt_get() { echo "apt-get $*"; grep create_main_cluster "$new_cluster_settings" || true; }
             is_in_archive() { [[ $1 == $archive ]]; }
@@ -37,6 +40,7 @@ class LocalScriptsTest {
                 find_jdk() { echo /jdk; }
                 find_postgresql() { echo /postgresql; }
                 have() { true; }
+                mvn() { echo 'Apache Maven 3.10.0'; }
                 apt_get() { echo "apt-get $*"; }
                 ensure jdk maven postgresql iproute2 debootstrap docker haproxy prometheus curl
                 """);
@@ -48,7 +52,7 @@ class LocalScriptsTest {
         CommandRun run = bash(NOTHING_IS_INSTALLED + "id() { echo 1000; }\nensure jdk maven postgresql\n");
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.output())
-                .contains("missing: jdk maven postgresql", "openjdk-17-jdk-headless", "create_main_cluster = false")
+                .contains("missing: jdk maven postgresql", "openjdk-25-jdk-headless", "create_main_cluster = false")
                 .doesNotContain("apt-get ");
     }
 
@@ -68,13 +72,18 @@ class LocalScriptsTest {
     }
 
     @Test
-    void prefers_the_oldest_supported_jdk_and_falls_back_to_the_default_jdk() throws IOException {
+    void prefers_the_oldest_supported_jdk_and_falls_back_to_conda_forge() throws IOException {
         Files.createFile(folder.resolve("createcluster.conf"));
-        assertThat(asRoot("openjdk-17-jdk-headless", "jdk").output()).contains("recommends openjdk-17-jdk-headless\n");
-        assertThat(asRoot("none", "jdk").output()).contains("recommends default-jdk-headless\n");
-        assertThat(asRoot("none", "jdk maven").output().lines())
-                .containsOnlyOnce("apt-get update")
-                .contains("apt-get install -y --no-install-recommends maven");
+        assertThat(asRoot("openjdk-25-jdk-headless", "jdk").output()).contains("recommends openjdk-25-jdk-headless\n");
+        assertThat(asRoot("none", "jdk").output()).contains("conda openjdk=25\n");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3.8.7, false", "3.9.16, false", "3.10.0, true", "4.0.0, true"})
+    void only_a_recent_maven_counts_as_installed(String version, boolean isRecent) {
+        CommandRun run = bash("cache_directory() { echo " + folder + "; }\nmvn() { echo 'Apache Maven " + version
+                + " (abc)'; }\nhas_maven\n");
+        assertThat(run).isEqualTo(new CommandRun(isRecent ? 0 : 1, ""));
     }
 
     @Test
@@ -128,7 +137,7 @@ class LocalScriptsTest {
         CommandRun run = bash("JAVA_HOME=/nowhere\nensure jdk\n");
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.output())
-                .contains("invalid value \"/nowhere\" for JAVA_HOME: expected the home directory of a JDK 17 or later");
+                .contains("invalid value \"/nowhere\" for JAVA_HOME: expected the home directory of a JDK 25 or later");
     }
 
     @Test

@@ -69,7 +69,7 @@ class OwnRecordTest {
         Path java = Files.createDirectories(root.resolve("java/bin")).resolve("java");
         Files.writeString(java, JAVA);
         Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwxr-xr-x"));
-        Files.writeString(root.resolve("java/release"), "JAVA_VERSION=\"17.0.15\"\n");
+        Files.writeString(root.resolve("java/release"), "JAVA_VERSION=\"25.0.3\"\n");
         environment.put("JAVA_HOME", root.resolve("java").toString());
         environment.put("HOME", Files.createDirectory(root.resolve("me")).toString());
         cache = root.resolve("me/.cache/quorate");

@@ -133,7 +133,7 @@ class PackagesIT {
                         "\nVersion: " + VERSION + "\n",
                         "\nDepends: clusterctl (= " + VERSION + "), ",
                         "\nRecommends: postgresql\n");
-        assertThat(client.control().resolve("control")).content().contains("| java17-runtime-headless\n");
+        assertThat(client.control().resolve("control")).content().contains("| java25-runtime-headless\n");
     }
 
     @Test

@@ -153,6 +153,7 @@ final class TimingReport {
         return text.toString();
     }
 
+    @SuppressWarnings("AnnotateFormatMethod") // This file runs as source, without the library of that annotation.
     private static void line(StringBuilder text, String format, Object... values) {
         text.append(String.format(Locale.ROOT, format, values)).append('\n');
     }

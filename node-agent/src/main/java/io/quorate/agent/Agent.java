@@ -558,7 +558,7 @@ public final class Agent implements AutoCloseable {
         if (isHolder || exit(log) != AgentExit.LOG_DEAD) {
             exitNow(log, reason);
         } else if (isAwaitingMoveReport.compareAndSet(false, true)) {
-            CompletableFuture<?> unused = oldCopy.reportOrTimeout(MOVE_REPORT_TIMEOUT)
+            CompletableFuture<?> _ = oldCopy.reportOrTimeout(MOVE_REPORT_TIMEOUT)
                     .thenRun(() -> exitNow(log, oldCopy.exitReason(state).orElse(reason)));
         }
     }

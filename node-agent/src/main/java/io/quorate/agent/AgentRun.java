@@ -323,7 +323,7 @@ public final class AgentRun {
                 end.onReload(agent.reload());
                 end.onSlotWait(agent.slotCheck());
                 notices.ready();
-                CompletableFuture<Boolean> unused =
+                CompletableFuture<Boolean> _ =
                         end.stopRequested().thenApply(asked -> agent.ended().complete(AgentExit.OK));
                 AgentExit exit = agent.ended().join();
                 Optional<NodeStopRequest> order = end.order();

@@ -30,7 +30,7 @@ public record CloneOptions(String from, String maxRate, boolean isInPlace, boole
                     "invalid value \"" + from + "\" for --from: expected backup or the name of a data node");
         }
         if (!maxRate.isEmpty()) {
-            long unused = bytesPerSecond(maxRate);
+            var _ = bytesPerSecond(maxRate);
         }
         if (isInPlace && !from.isEmpty() && !from.equals(BACKUP)) {
             throw new IllegalArgumentException("invalid value \"" + from

@@ -30,18 +30,13 @@ final class EdnText {
     }
 
     private void value(@Nullable Object value) {
-        if (value == null) {
-            text.append("nil");
-        } else if (value instanceof Keyword keyword) {
-            text.append(':').append(keyword.name());
-        } else if (value instanceof List<?> list) {
-            list(list);
-        } else if (value instanceof Map<?, ?> map) {
-            map(map);
-        } else if (value instanceof Number || value instanceof Boolean) {
-            text.append(value);
-        } else {
-            string(value.toString());
+        switch (value) {
+            case Keyword keyword -> text.append(':').append(keyword.name());
+            case List<?> list -> list(list);
+            case Map<?, ?> map -> map(map);
+            case Number _, Boolean _ -> text.append(value);
+            case null -> text.append("nil");
+            default -> string(value.toString());
         }
     }
 

@@ -45,7 +45,7 @@ public record FaultWindow(List<Event> events) {
         List<Event> heals = events.stream()
                 .filter(event -> ((Fault) event.operation()).stage() == Fault.Stage.HEAL)
                 .toList();
-        return heals.size() < 2 ? Long.MAX_VALUE : heals.get(heals.size() - 1).time();
+        return heals.size() < 2 ? Long.MAX_VALUE : heals.getLast().time();
     }
 
     /** Returns the evidence that the fault took effect, recorded at its injection or at the latest at its healing. */

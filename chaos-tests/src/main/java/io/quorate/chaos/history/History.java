@@ -45,7 +45,7 @@ public final class History {
 
     /** Returns the time of the last event, in nanoseconds. */
     public long duration() {
-        return events.isEmpty() ? 0 : events.get(events.size() - 1).time();
+        return events.isEmpty() ? 0 : events.getLast().time();
     }
 
     private static List<Attempt> paired(List<Event> events) {

@@ -32,7 +32,7 @@ public final class HostResources {
         String all = allProcessors.orElseGet(() -> new HostProcesses(container.pid()).allowedProcessors());
         allProcessors = Optional.of(all);
         List<String> numbers = List.of(all.split("[,-]"));
-        container.useProcessors(numbers.get(numbers.size() - 1));
+        container.useProcessors(numbers.getLast());
     }
 
     /** Limits the host's memory to its current use without the page cache plus some headroom, and starts a process that keeps exhausting it. */

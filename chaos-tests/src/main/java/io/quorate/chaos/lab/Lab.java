@@ -169,7 +169,7 @@ public final class Lab implements AutoCloseable {
         }
         directory.write(files + "/agent.hold", "");
         clients.forEach(client -> client.pointAt(copy));
-        boxes.get(boxes.size() - 1).create();
+        boxes.getLast().create();
         // The lab has written this file as root, whereas 'quorate-agent init' writes it as the agent's user.
         copy.exec("chown", Host.ACCOUNT, copy.configurationFile()).text();
         homes.put(name, directory.of(files));

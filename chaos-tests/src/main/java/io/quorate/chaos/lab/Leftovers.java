@@ -9,7 +9,6 @@ import com.github.dockerjava.api.model.Network;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +32,7 @@ final class Leftovers {
      */
     void removeOrphans() {
         try (FileChannel channel = FileChannel.open(LOCK, CREATE, WRITE)) {
-            FileLock unused = channel.lock();
+            var _ = channel.lock();
             remove();
         } catch (IOException e) {
             throw new UncheckedIOException("could not lock file " + LOCK, e);

@@ -63,7 +63,7 @@ public final class Workload implements AutoCloseable {
                 workload.add(route, mix::next, PAUSE);
             }
         }
-        ClientMachine last = locations.get(locations.size() - 1);
+        ClientMachine last = locations.getLast();
         for (String host : hosts) {
             workload.add(Route.direct(last, host), () -> new Operation.Probe(host, Optional.empty()), PROBE);
             // The first client location still reaches a primary that is partitioned together with a client.

@@ -65,7 +65,7 @@ class ComposeIT {
     }
 
     private void await(String what, String command, String pattern) {
-        String unused = Awaitility.await(what)
+        String _ = Awaitility.await(what)
                 .atMost(CLUSTER_TIMEOUT)
                 .pollInterval(Duration.ofSeconds(1))
                 .until(() -> runIgnoringFailure(command), output -> output.matches(pattern));

@@ -56,7 +56,7 @@ class OverloadIT {
                 plans.add(plan(seed + round, HOLD, fault));
             }
         }
-        return plans;
+        return List.copyOf(plans);
     }
 
     @ParameterizedTest(name = "{0}")

@@ -63,7 +63,7 @@ final class BackupListCommand implements Callable<Integer> {
             Outcome<GetBackupsReply> failure = answers.values().stream()
                     .findFirst()
                     .orElse(new Outcome.Unreached<>("no node has a PostgreSQL server"));
-            return invocation.report(failure, unused -> ExitCode.OK);
+            return invocation.report(failure, _ -> ExitCode.OK);
         }
         answers.forEach((node, answer) -> answer.obstacle()
                 .ifPresent(why ->

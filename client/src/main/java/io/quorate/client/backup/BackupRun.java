@@ -52,7 +52,7 @@ final class BackupRun {
 
     /** Waits for the node's next report, so that a check that follows this command sees its result. */
     private void awaitStatus(ClusterClient client, RunBackupRequest request) {
-        Outcome<ClusterStatus> unused = invocation
+        Outcome<ClusterStatus> _ = invocation
                 .fixedWait(REPORT_TIMEOUT)
                 .until(
                         () -> client.status(REPORT_TIMEOUT),

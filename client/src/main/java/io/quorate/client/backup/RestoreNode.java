@@ -59,7 +59,7 @@ record RestoreNode(String name, boolean isPrimary) {
                 .thenComparing(member -> member.getStatus().getSystemIdentifier() == status.getSystemIdentifier())
                 .thenComparing(member -> member.getStatus().getTimeline(), Integer::compareUnsigned)
                 .thenComparing(member -> member.getStatus().getLsn(), Long::compareUnsigned)
-                .thenComparing(member -> member.getMember().getPriority())
+                .thenComparingInt(member -> member.getMember().getPriority())
                 .thenComparing(RestoreNode::nameOf, Comparator.reverseOrder());
     }
 

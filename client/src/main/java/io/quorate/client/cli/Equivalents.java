@@ -51,6 +51,6 @@ final class Equivalents {
                         "this command stops the whole cluster; to stop one node, run 'quorate-agent stop' on it");
             }
         }
-        return hints;
+        return List.copyOf(hints);
     }
 }

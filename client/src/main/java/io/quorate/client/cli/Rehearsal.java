@@ -59,7 +59,7 @@ public final class Rehearsal {
     }
 
     /**
-     * Loads all security providers. Java 17 instantiates providers one after another until it finds the one for
+     * Loads all security providers. The JDK instantiates providers one after another until it finds the one for
      * elliptic curves, in an order that differs between recordings.
      */
     private static void loadProviders() {

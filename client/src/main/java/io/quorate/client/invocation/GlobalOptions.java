@@ -89,33 +89,31 @@ public final class GlobalOptions {
      * @return false if the option is not supported here, or the value is not clearly valid
      */
     public boolean trySet(String name, String value) {
-        switch (name) {
+        return switch (name) {
             case "--output" -> {
                 Optional<OutputFormat> format = OutputFormat.parse(value);
                 output = format.orElse(output);
-                return format.isPresent();
+                yield format.isPresent();
             }
             case "--timeout" -> {
                 timeout =
                         DurationParser.parse(value, DurationParser.MAX_TIMEOUT).orElse(null);
-                return timeout != null;
+                yield timeout != null;
             }
             case "--access" -> {
                 access = value;
-                return true;
+                yield true;
             }
             case Instance.OPTION -> {
                 instance = value;
-                return true;
+                yield true;
             }
             case "--endpoints" -> {
                 endpoints = value;
-                return true;
+                yield true;
             }
-            default -> {
-                return false;
-            }
-        }
+            default -> false;
+        };
     }
 
     /** Returns the environment in which {@code --instance} replaces the variables that could select another cluster. */

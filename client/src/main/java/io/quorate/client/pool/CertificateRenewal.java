@@ -30,7 +30,7 @@ final class CertificateRenewal implements AutoCloseable {
     }
 
     void start(Path file) {
-        Future<?> unused = thread.scheduleWithFixedDelay(
+        Future<?> _ = thread.scheduleWithFixedDelay(
                 () -> {
                     try {
                         renew(file.toRealPath());
@@ -57,7 +57,7 @@ final class CertificateRenewal implements AutoCloseable {
         if (!successor.isEmpty() && PoolFiles.read(file).equals(before)) {
             PoolFiles.OWN.write(file, successor);
             // The cluster lists a certificate at its first use.
-            String unused = request(file);
+            var _ = request(file);
             log.accept("renewed the client certificate in " + file);
         }
     }

@@ -42,7 +42,7 @@ public final class DatabasesFile {
                     + System.getProperty("user.name") + " can write to");
         }
         try {
-            String unused = DatabasesText.pointedAt(read(), new Endpoint("any", 1));
+            var _ = DatabasesText.pointedAt(read(), new Endpoint("any", 1));
         } catch (IOException e) {
             throw withPath(e);
         }

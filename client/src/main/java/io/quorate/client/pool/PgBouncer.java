@@ -370,7 +370,7 @@ final class PgBouncer implements Pool {
             open.get().close();
         }
         if (guard.isPresent()) {
-            boolean unused = resume(socket, RESUME);
+            var _ = resume(socket, RESUME);
             dismissGuard();
         }
     }

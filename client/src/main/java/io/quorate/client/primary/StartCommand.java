@@ -93,7 +93,7 @@ public final class StartCommand implements Callable<Integer> {
             return invocation.report(
                     new Outcome.Refused<>("the cluster was stopped again by "
                             + done.value().getPause().getRequestedBy()),
-                    unused -> ExitCode.REFUSED);
+                    _ -> ExitCode.REFUSED);
         }
         String primary = done.value().getPrimary();
         invocation.result(

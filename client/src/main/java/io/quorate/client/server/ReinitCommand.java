@@ -86,7 +86,7 @@ public final class ReinitCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        CloneOptions unused = source.read(isInPlace, discardsOldData);
+        var _ = source.read(isInPlace, discardsOldData);
         boolean mustAsk = Confirmation.isNeeded(invocation, spec.commandLine(), steps);
         try (ClusterClient client = invocation.connect()) {
             return invocation

@@ -14,7 +14,7 @@ public record RetainedSettings(List<SettingsVersion> versions) {
 
     /** Returns the current version, which has the number 0 if no settings were ever recorded. */
     public SettingsVersion last() {
-        return versions.isEmpty() ? SettingsVersion.getDefaultInstance() : versions.get(versions.size() - 1);
+        return versions.isEmpty() ? SettingsVersion.getDefaultInstance() : versions.getLast();
     }
 
     /**

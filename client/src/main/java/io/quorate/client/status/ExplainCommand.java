@@ -131,7 +131,7 @@ public final class ExplainCommand implements Callable<Integer> {
         return all.isEmpty()
                 ? ": no events have been recorded yet"
                 : ": the retained events are " + all.get(0).getNumber() + " to "
-                        + all.get(all.size() - 1).getNumber();
+                        + all.getLast().getNumber();
     }
 
     private long number(String text) {

@@ -117,7 +117,7 @@ class ApplyCommandTest {
 
     private <T> T last(Class<T> type) {
         List<Object> commands = agent.service().commands();
-        return type.cast(commands.get(commands.size() - 1));
+        return type.cast(commands.getLast());
     }
 
     private FakeClusterService.Answer<ChangeSettingsReply> changeSettings(ChangeSettingsRequest request) {

@@ -20,7 +20,7 @@ class PoolMonitorTest {
     private Optional<Target> target = inEpoch(1);
     private CompletableFuture<Result> result = new CompletableFuture<>();
     private final PoolMonitor monitor = new PoolMonitor(
-            unused -> {
+            _ -> {
                 checks++;
                 return result;
             },

@@ -138,7 +138,7 @@ public record ClusterState(
 
     public PolicyVersion desiredPolicy() {
         List<PolicyVersion> versions = policyVersions();
-        return versions.get(versions.size() - 1);
+        return versions.getLast();
     }
 
     /** Returns true if durability async was active when the lease of the given epoch was granted. */
@@ -232,7 +232,7 @@ public record ClusterState(
         if (lease.isEmpty() || history.isEmpty()) {
             return Optional.empty();
         }
-        Promotion last = history.get(history.size() - 1);
+        Promotion last = history.getLast();
         return last.epoch().equals(lease.get().epoch()) ? Optional.of(last) : Optional.empty();
     }
 
@@ -292,12 +292,12 @@ public record ClusterState(
 
     /** Returns the current version of the cluster-wide PostgreSQL configuration. */
     public SettingsVersion postgresSettings() {
-        return settingsVersions.isEmpty() ? SettingsVersion.NONE : settingsVersions.get(settingsVersions.size() - 1);
+        return settingsVersions.isEmpty() ? SettingsVersion.NONE : settingsVersions.getLast();
     }
 
     /** Returns the latest database replacement, or empty if the cluster still has its original system identifier. */
     public Optional<DatabaseReplacement> lastReplacement() {
-        return replacements.isEmpty() ? Optional.empty() : Optional.of(replacements.get(replacements.size() - 1));
+        return replacements.isEmpty() ? Optional.empty() : Optional.of(replacements.getLast());
     }
 
     /**

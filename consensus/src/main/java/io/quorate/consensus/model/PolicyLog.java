@@ -28,7 +28,7 @@ public record PolicyLog(List<PolicyVersion> versions, Optional<PolicyVersion> ou
 
     /** Returns the version number of the desired policy. */
     public long number() {
-        return versions.isEmpty() ? 0 : versions.get(versions.size() - 1).number();
+        return versions.isEmpty() ? 0 : versions.getLast().number();
     }
 
     public long activeNumber() {

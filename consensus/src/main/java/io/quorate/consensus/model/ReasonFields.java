@@ -66,6 +66,6 @@ public record ReasonFields(
 
     /** Returns these fields if the cluster's format can store them. */
     public Optional<ReasonFields> in(ClusterState state) {
-        return Optional.of(this).filter(unused -> state.formatVersion() >= Acknowledgements.FORMAT);
+        return Optional.of(this).filter(_ -> state.formatVersion() >= Acknowledgements.FORMAT);
     }
 }

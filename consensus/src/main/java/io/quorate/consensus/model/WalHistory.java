@@ -100,7 +100,7 @@ public final class WalHistory {
     public Optional<Timeline> newest() {
         return promotions.isEmpty()
                 ? Optional.empty()
-                : Optional.of(promotions.get(promotions.size() - 1).timeline());
+                : Optional.of(promotions.getLast().timeline());
     }
 
     /**

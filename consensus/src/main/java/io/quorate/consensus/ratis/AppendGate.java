@@ -49,7 +49,7 @@ final class AppendGate implements ServerInterceptor {
                 super.onMessage(request);
             }
 
-            /** Runs the handler of a call with a single request. */
+            /* Runs the handler of a call with a single request. */
             @Override
             public void onHalfClose() {
                 try {

@@ -25,7 +25,7 @@ final class Contradictions {
         }
         return !own.isEmpty()
                 && added < leaders.size()
-                && own.get(own.size() - 1).reportedAtMs()
+                && own.getLast().reportedAtMs()
                         != leaders.get(leaders.size() - 1 - (int) added).reportedAtMs();
     }
 }

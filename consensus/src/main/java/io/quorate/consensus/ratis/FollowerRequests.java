@@ -80,7 +80,7 @@ final class FollowerRequests {
         }
         acquire();
         try {
-            return request.getEntriesCount() == 0 ? pass(request) : appendEntries(request);
+            return request.getEntriesCount() == 0 ? pass(request) : appendEntries(withPreviousEntry(request));
         } finally {
             lock.unlock();
         }
@@ -235,7 +235,7 @@ final class FollowerRequests {
         marker.limitTo(kept.getIndex());
         marker.lower(kept);
         CompletableFuture<AppendEntriesReplyProto> reply = pass(request);
-        var unused = reply.handle((done, failure) -> done).join();
+        var _ = reply.handle((done, failure) -> done).join();
         marker.limitTo(Long.MAX_VALUE);
         if (before.getIndex() > kept.getIndex() && log.contains(before)) {
             marker.raise(before);
@@ -257,6 +257,21 @@ final class FollowerRequests {
                 .thenApply(reply -> reply.toBuilder()
                         .setFollowerCommit(Math.min(log.getLastCommittedIndex(), marker.limit()))
                         .build());
+    }
+
+    /**
+     * A leader omits the previous entry if it assumes that this node's snapshot ends there. If it does not, Ratis would
+     * answer every repetition with an error. An entry that cannot match makes the leader send its snapshot instead.
+     */
+    private AppendEntriesRequestProto withPreviousEntry(AppendEntriesRequestProto request) {
+        long previous = request.getEntries(0).getIndex() - 1;
+        boolean isAnchored = request.hasPreviousLog() || previous < 0 || previous == log.getSnapshotIndex();
+        return isAnchored
+                ? request
+                : request.toBuilder()
+                        .setPreviousLog(TermIndex.valueOf(request.getLeaderTerm() + 1, previous)
+                                .toProto())
+                        .build();
     }
 
     /** Without a previous entry, Ratis counts from index 0, and commits one more entry than it has compared with the leader's. */

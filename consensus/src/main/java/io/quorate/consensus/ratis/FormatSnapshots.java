@@ -36,12 +36,12 @@ final class FormatSnapshots {
         lastNanos = nanos;
         int version = format.next(state);
         inProgress = submissions.request(DEADLINE, reason -> reason, answer -> {
-            var unused = node.takeSnapshot(DEADLINE)
+            var _ = node.takeSnapshot(DEADLINE)
                     .whenCompleteAsync(
                             (reply, failure) -> answer.complete(failure == null ? TAKEN : failure.toString()),
                             submissions.outcomes());
         });
-        var unused = inProgress.thenAccept(failure -> {
+        var _ = inProgress.thenAccept(failure -> {
             if (!failure.equals(TAKEN)) {
                 LOG.atWarn().log("could not take a Raft snapshot in format {}, will retry: {}", version, failure);
             }

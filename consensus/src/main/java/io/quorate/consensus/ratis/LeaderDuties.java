@@ -127,7 +127,7 @@ final class LeaderDuties {
     }
 
     private void submit(Submission submission) {
-        CompletableFuture<String> unused = submissions.request(DEADLINE, reason -> reason, answer -> {
+        CompletableFuture<String> _ = submissions.request(DEADLINE, reason -> reason, answer -> {
             try {
                 var ignored = submission
                         .submit()

@@ -42,7 +42,7 @@ final class LinkWatch implements AutoCloseable {
     }
 
     void start() {
-        ScheduledFuture<?> unused = thread.scheduleWithFixedDelay(
+        ScheduledFuture<?> _ = thread.scheduleWithFixedDelay(
                 this::check, INTERVAL.toMillis(), INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     }
 

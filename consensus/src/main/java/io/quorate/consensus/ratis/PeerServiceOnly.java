@@ -52,16 +52,12 @@ final class PeerServiceOnly implements GrpcServices.Customizer, ServerIntercepto
 
     /** Returns the Raft peer to which the request is addressed, or empty if the request names none. */
     private static Optional<RaftPeerId> addressee(Object request) {
-        RaftRpcRequestProto header;
-        if (request instanceof AppendEntriesRequestProto append) {
-            header = append.getServerRequest();
-        } else if (request instanceof RequestVoteRequestProto vote) {
-            header = vote.getServerRequest();
-        } else if (request instanceof InstallSnapshotRequestProto snapshot) {
-            header = snapshot.getServerRequest();
-        } else {
-            return Optional.empty();
-        }
+        RaftRpcRequestProto header = switch (request) {
+            case AppendEntriesRequestProto append -> append.getServerRequest();
+            case RequestVoteRequestProto vote -> vote.getServerRequest();
+            case InstallSnapshotRequestProto snapshot -> snapshot.getServerRequest();
+            default -> RaftRpcRequestProto.getDefaultInstance();
+        };
         return header.getReplyId().isEmpty() ? Optional.empty() : Optional.of(RaftPeerId.valueOf(header.getReplyId()));
     }
 

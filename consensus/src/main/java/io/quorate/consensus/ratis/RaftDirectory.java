@@ -64,8 +64,7 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
      * @throws IOException if the directory could not be scanned, so that the result is unknown
      */
     public static boolean isEmpty(Path directory) throws IOException {
-        return findFileExcept(Set.of(LOST_AND_FOUND), directory, unused -> false)
-                .isEmpty();
+        return findFileExcept(Set.of(LOST_AND_FOUND), directory, _ -> false).isEmpty();
     }
 
     /**
@@ -78,7 +77,7 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
 
     /** Returns a file that makes {@link #isEmptyAfterRecovery} false, if there is one. */
     public static Optional<Path> findFileAfterRecovery(Path directory) throws IOException {
-        return findFileExcept(Set.of(LOST_AND_FOUND, RETIRED), directory, unused -> false);
+        return findFileExcept(Set.of(LOST_AND_FOUND, RETIRED), directory, _ -> false);
     }
 
     /**
@@ -161,7 +160,7 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
                 return FileVisitResult.TERMINATE;
             }
 
-            /** Ignores lost+found, which only root may open. The walk opens a directory before it asks whether to skip it. */
+            /* Ignores lost+found, which only root may open. The walk opens a directory before it asks whether to skip it. */
             @Override
             public FileVisitResult visitFileFailed(Path file, IOException failure) throws IOException {
                 if (file.endsWith(LOST_AND_FOUND)) {
@@ -256,6 +255,8 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
         check();
         try {
             SnapshotSwap.finish(groupDirectory());
+            // The agent supplies the initial voters at each start. Ratis refuses to start if its copy differs.
+            Files.deleteIfExists(groupDirectory().resolve(LOG).resolve("raft-meta.bootstrap"));
             LostVotes.skipTermsIfNeeded(groupDirectory());
         } catch (IOException e) {
             throw new LogStartException("could not prepare Raft directory \"" + path + "\": " + e, e);
@@ -321,7 +322,7 @@ public record RaftDirectory(Path path, String cluster, String recovery) {
         if (entries(groupDirectory().resolve(LOG)).isEmpty()) {
             throw new LogStartException("there is no Raft log in \"" + groupDirectory() + "\"");
         }
-        long unused = storedTerm();
+        var _ = storedTerm();
     }
 
     private Path metadata() {

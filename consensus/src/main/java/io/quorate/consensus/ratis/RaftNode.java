@@ -152,7 +152,7 @@ final class RaftNode implements AutoCloseable {
 
     /** Stops this node from starting elections, in which it would vote for itself. */
     void stopElections() {
-        var unused = server.leaderElectionManagementAsync(
+        var _ = server.leaderElectionManagementAsync(
                 LeaderElectionManagementRequest.newPause(client, server.getId(), group, lastCall.incrementAndGet()));
     }
 
@@ -374,7 +374,7 @@ final class RaftNode implements AutoCloseable {
      * lasts until a leader is elected, which may be this node again.
      */
     private void leadOrStepDown() {
-        var unused = send(() -> submit(CommandCodec.encode(new ClusterCommand.Observe())))
+        var _ = send(() -> submit(CommandCodec.encode(new ClusterCommand.Observe())))
                 .thenCompose(reply -> reply.getException() instanceof LeaderSteppingDownException
                         ? send(this::stepDown)
                         : CompletableFuture.completedFuture(reply))

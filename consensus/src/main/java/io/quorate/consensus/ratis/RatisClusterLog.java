@@ -169,7 +169,7 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
             return;
         }
         try {
-            var unused = node.submit(command)
+            var _ = node.submit(command)
                     .whenCompleteAsync(
                             (reply, failure) -> answer.complete(Outcomes.of(reply, failure)), submissions.outcomes());
         } catch (IOException e) {
@@ -179,7 +179,7 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
 
     private void transfer(NodeId to, Duration deadline, CompletableFuture<Boolean> answer) {
         try {
-            var unused = node.transferLeadership(to, deadline)
+            var _ = node.transferLeadership(to, deadline)
                     .whenCompleteAsync(
                             (reply, failure) -> answer.complete(failure == null && reply.isSuccess()),
                             submissions.outcomes());

@@ -27,7 +27,7 @@ final class SegmentScan {
         // An I/O error shows here, so an exception below is caused by the content.
         content = Files.readAllBytes(segment.getPath());
         try {
-            int unused = LogSegment.readSegmentFile(
+            int _ = LogSegment.readSegmentFile(
                     segment.getPath().toFile(),
                     segment.getStartEnd(),
                     SizeInBytes.valueOf(ServerProperties.LARGEST_ENTRY_BYTES),

@@ -25,7 +25,7 @@ public final class StateCopy {
     void update(AppliedState applied) {
         try {
             if (applied.state().members().size() == 1) {
-                var unused = SnapshotFile.write(file, applied, applied.state().formatVersion());
+                var _ = SnapshotFile.write(file, applied, applied.state().formatVersion());
             } else {
                 Files.deleteIfExists(file);
             }

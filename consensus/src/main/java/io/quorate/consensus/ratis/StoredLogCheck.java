@@ -90,7 +90,7 @@ final class StoredLogCheck {
                 group.resolve(RaftDirectory.LOG).resolve(RaftDirectory.METADATA),
                 "its term " + storedTerm + " is lower than that of the last entry, " + last.getTerm());
         if (!segments.isEmpty()) {
-            finishWrites(segments.get(segments.size() - 1).getPath());
+            finishWrites(segments.getLast().getPath());
         }
         SnapshotFile.force(group);
         return LogMarker.of(identity, LogCondition.INTACT)
@@ -102,7 +102,7 @@ final class StoredLogCheck {
     private void readSnapshot() throws IOException {
         Map.Entry<TermIndex, Path> latest = StoredLogReader.snapshots(group).lastEntry();
         if (latest != null) {
-            SnapshotFile.Content unused = SnapshotFile.read(latest.getValue());
+            var _ = SnapshotFile.read(latest.getValue());
             snapshot = latest.getKey();
         }
     }
@@ -154,6 +154,11 @@ final class StoredLogCheck {
     /** Checks Ratis's copy of the latest applied configuration entry against the log, or against the marker after a purge. */
     private void checkVoters() throws IOException {
         Path file = votersFile(group);
+        if (Files.exists(file) && Files.size(file) == 0) {
+            // A failed write leaves such a file. Ratis writes it again when it replays a log that is complete.
+            require(snapshot.equals(NONE), file, "it is empty");
+            Files.delete(file);
+        }
         Optional<Integer> recorded =
                 marker.filter(known -> known.snapshot() == snapshot.getIndex()).map(LogMarker::votersChecksum);
         if (recorded.equals(Optional.of(votersChecksum(group))) || (Files.notExists(file) && snapshot.equals(NONE))) {

@@ -90,7 +90,7 @@ final class StoredLogReader {
     private void readSegments(Path group) throws IOException {
         for (LogSegmentPath segment : segments(group)) {
             // A crash can leave an incomplete entry at the end. The entries before it form the log.
-            int unused = LogSegment.readSegmentFile(
+            int _ = LogSegment.readSegmentFile(
                     segment.getPath().toFile(),
                     segment.getStartEnd(),
                     LARGEST_ENTRY,
@@ -115,7 +115,7 @@ final class StoredLogReader {
         }
         appliedIndex = entry.getIndex();
         if (entry.hasStateMachineLogEntry()) {
-            byte[] unused = replica.apply(
+            var _ = replica.apply(
                     entry.getIndex(),
                     entry.getStateMachineLogEntry().getLogData().toByteArray());
         }

@@ -41,7 +41,7 @@ public final class AcknowledgementTransitions {
     static Acknowledgements abandoned(ClusterState state) {
         return state.walHistory()
                 .newest()
-                .filter(unused -> state.formatVersion() >= Acknowledgements.FORMAT)
+                .filter(_ -> state.formatVersion() >= Acknowledgements.FORMAT)
                 .map(state.acknowledgements()::abandoning)
                 .orElse(state.acknowledgements());
     }

@@ -19,7 +19,7 @@ final class HistoryInvariants {
         checkAppended(before.history(), history, violations);
         checkAll(history, violations);
         if (!history.isEmpty()) {
-            checkLast(after, history.get(history.size() - 1), violations);
+            checkLast(after, history.getLast(), violations);
         }
     }
 

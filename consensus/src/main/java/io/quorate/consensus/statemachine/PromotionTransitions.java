@@ -177,6 +177,6 @@ final class PromotionTransitions {
     }
 
     private static Optional<Promotion> last(List<Promotion> history) {
-        return history.isEmpty() ? Optional.empty() : Optional.of(history.get(history.size() - 1));
+        return history.isEmpty() ? Optional.empty() : Optional.of(history.getLast());
     }
 }

@@ -36,7 +36,7 @@ public final class AddressUpdates {
     }
 
     public void refresh() {
-        CompletableFuture<Void> unused = host.refresh().thenRunAsync(this::publish, serial);
+        CompletableFuture<Void> _ = host.refresh().thenRunAsync(this::publish, serial);
     }
 
     public String host() {

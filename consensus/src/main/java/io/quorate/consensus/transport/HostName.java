@@ -16,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Resolves the name of a node's host, and keeps using its last addresses while the name server fails or is slow. Java 17 has no such cache.
+ * Resolves the name of a node's host, and keeps using its last addresses while the name server fails or is slow.
  * Like Java's own cache, there is one instance for each name in the process. This class is thread-safe.
  */
 public final class HostName {

@@ -14,15 +14,18 @@ import io.quorate.consensus.model.ClusterSettings;
 import io.quorate.proto.v1.ClusterCommand;
 import io.quorate.proto.v1.ClusterState;
 import io.quorate.proto.v1.CommandReply;
+import io.quorate.proto.v1.Durability;
 import io.quorate.proto.v1.Evidence;
 import io.quorate.proto.v1.ExpireLease;
 import io.quorate.proto.v1.GrantLease;
 import io.quorate.proto.v1.Lease;
+import io.quorate.proto.v1.MemberKind;
 import io.quorate.proto.v1.PauseState;
 import io.quorate.proto.v1.RecordSystemIdentifier;
 import io.quorate.proto.v1.Rejection;
 import io.quorate.proto.v1.RenewLease;
 import io.quorate.proto.v1.Switchover;
+import io.quorate.proto.v1.SwitchoverKind;
 import io.quorate.proto.v1.Vacancy;
 import io.quorate.proto.v1.WalPosition;
 import java.util.List;
@@ -152,10 +155,16 @@ class UnreadableContentTest {
     void values_of_enumerations_that_this_version_does_not_know_are_refused() {
         var settings = ModelCodec.toProto(ClusterSettings.DEFAULT).toBuilder();
         refused(() -> ModelCodec.fromProto(settings.setDurabilityValue(9).build()), "durability");
-        refused(() -> ModelCodec.fromProto(settings.setDurabilityValue(0).build()), "durability");
+        refused(
+                () -> ModelCodec.fromProto(settings.setDurability(Durability.DURABILITY_UNSPECIFIED)
+                        .build()),
+                "durability");
         var member = MemberCodec.toProto(data(NODE_A)).toBuilder();
         refused(() -> MemberCodec.fromProto(member.setKindValue(9).build()), "member kind");
-        refused(() -> MemberCodec.fromProto(member.setKindValue(0).build()), "member kind");
+        refused(
+                () -> MemberCodec.fromProto(
+                        member.setKind(MemberKind.MEMBER_KIND_UNSPECIFIED).build()),
+                "member kind");
         refused(
                 () -> ModelCodec.fromProto(
                         PauseState.newBuilder().setKindValue(9).build()),
@@ -163,7 +172,11 @@ class UnreadableContentTest {
         refused(() -> ModelCodec.fromProto(PauseState.getDefaultInstance()), "pause");
         var switchover = Switchover.newBuilder().setId(1).setTo("node-b");
         refused(() -> ModelCodec.fromProto(switchover.setKindValue(9).build()), "switchover kind");
-        refused(() -> ModelCodec.fromProto(switchover.setKindValue(0).build()), "switchover kind");
+        refused(
+                () -> ModelCodec.fromProto(switchover
+                        .setKind(SwitchoverKind.SWITCHOVER_KIND_UNSPECIFIED)
+                        .build()),
+                "switchover kind");
     }
 
     @Test

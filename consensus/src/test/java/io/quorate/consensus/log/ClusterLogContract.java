@@ -303,11 +303,11 @@ public abstract class ClusterLogContract {
         List<ProposalOutcome> outcomes = new ArrayList<>();
         soon().untilAsserted(() -> {
             outcomes.add(propose(cluster.leader(), second, DEADLINE));
-            assertThat(outcomes.get(outcomes.size() - 1))
+            assertThat(outcomes.getLast())
                     .as(cluster.describe())
                     .isInstanceOfAny(ProposalOutcome.Applied.class, ProposalOutcome.Rejected.class);
         });
-        return outcomes.get(outcomes.size() - 1);
+        return outcomes.getLast();
     }
 
     /**

@@ -45,9 +45,9 @@ public final class Needs implements ExecutionCondition {
         return Path.of(probe("find_seaweedfs").orElseThrow());
     }
 
-    /** Returns the home directory of Java 25, for a test that requires the tool {@code java25}. */
-    public static Path java25() {
-        return Path.of(probe("find_java25").orElseThrow());
+    /** Returns the program of Node.js, for a test that requires the tool {@code node}. */
+    public static Path node() {
+        return Path.of(probe("find_node").orElseThrow());
     }
 
     @Override

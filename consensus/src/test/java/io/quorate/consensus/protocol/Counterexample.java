@@ -74,6 +74,6 @@ record Counterexample(List<State> states) {
     }
 
     private static State last(List<State> states) {
-        return states.get(states.size() - 1);
+        return states.getLast();
     }
 }

@@ -87,6 +87,6 @@ record Verdict(
 
     private static Optional<Matcher> last(Pattern pattern, List<String> lines) {
         List<Matcher> found = all(pattern, lines);
-        return found.isEmpty() ? Optional.empty() : Optional.of(found.get(found.size() - 1));
+        return found.isEmpty() ? Optional.empty() : Optional.of(found.getLast());
     }
 }

@@ -44,6 +44,7 @@ class DamagedVoterIT {
 
     private enum Fault {
         MISSING,
+        EMPTIED,
         HALVED,
         ZEROED,
         FLIPPED_BIT;
@@ -52,6 +53,7 @@ class DamagedVoterIT {
             byte[] content = Files.readAllBytes(file);
             switch (this) {
                 case MISSING -> Files.delete(file);
+                case EMPTIED -> Files.write(file, new byte[0]);
                 case HALVED -> Files.write(file, Arrays.copyOf(content, content.length / 2));
                 case ZEROED -> Files.write(file, new byte[content.length]);
                 case FLIPPED_BIT -> {

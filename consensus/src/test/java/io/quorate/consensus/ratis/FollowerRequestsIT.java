@@ -189,6 +189,37 @@ class FollowerRequestsIT {
         assertThat(health()).isEqualTo(new LogHealth.Healthy());
     }
 
+    /** The leader takes a snapshot that the follower has declined for one that it has, and omits the previous entry. */
+    @Test
+    void entries_without_a_previous_entry_are_inconsistent_unless_they_follow_the_snapshot() throws Exception {
+        assertAcknowledged(entries(1, 1, 0, 4).setLeaderCommit(4));
+        send(snapshot(1, 4));
+
+        var reply = PeerNetwork.send(
+                channel,
+                RaftServerProtocolServiceGrpc.getAppendEntriesMethod(),
+                entries(1, 1, 5, 5).clearPreviousLog().build());
+
+        assertThat(reply.join().getResult()).isEqualTo(AppendResult.INCONSISTENCY);
+        assertThat(reply.join().getNextIndex()).isEqualTo(4);
+        installSnapshot(1, 9);
+        assertAcknowledged(entries(1, 1, 10, 10).clearPreviousLog());
+    }
+
+    /** A failed write leaves an empty file. Ratis writes the second file only when it applies a configuration. */
+    @ParameterizedTest
+    @ValueSource(strings = {"raft-meta.bootstrap", "raft-meta.conf"})
+    void a_new_node_starts_again_with_an_empty_list_of_voters(String name) throws Exception {
+        stop();
+        Path directory = nodes.settings(NODE_A).raftDirectory().groupDirectory();
+        Files.writeString(directory.resolve(RaftDirectory.LOG).resolve(name), "");
+
+        nodes.start(NODE_A);
+
+        assertThat(nodes.log(NODE_A).voters()).hasValue(3);
+        assertAcknowledged(entries(1, 1, 0, 4));
+    }
+
     /** As a leader, the node would send the remaining entries to other followers as if they were committed. */
     @Test
     void a_snapshot_removes_the_entries_that_conflict_with_it() throws Exception {

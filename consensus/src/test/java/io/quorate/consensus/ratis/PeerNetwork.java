@@ -178,7 +178,7 @@ final class PeerNetwork {
         SocketAddress receiver = Objects.requireNonNull(call.getAttributes().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR));
         CompletableFuture.delayedExecutor(delayNanos(), TimeUnit.NANOSECONDS).execute(() -> {
             ManagedChannel channel = connect(receiver);
-            var unused = send(channel, call.getMethodDescriptor(), request)
+            var _ = send(channel, call.getMethodDescriptor(), request)
                     .whenComplete((reply, failure) -> channel.shutdownNow());
         });
     }
@@ -225,7 +225,7 @@ final class PeerNetwork {
             if (hold != null
                     && reply instanceof RaftProtos.AppendEntriesReplyProto append
                     && append.getTerm() == hold.term()) {
-                var unused = hold.release().thenRun(() -> deliver(reply));
+                var _ = hold.release().thenRun(() -> deliver(reply));
             } else {
                 deliver(reply);
             }

@@ -185,7 +185,7 @@ class RaftStressIT {
                 return;
             }
             long lsn = lastLsn.incrementAndGet();
-            var unused = log.propose(AppliedHistory.renewal(lsn), RatisNodes.DEADLINE)
+            var _ = log.propose(AppliedHistory.renewal(lsn), RatisNodes.DEADLINE)
                     .thenAccept(outcome -> {
                         if (outcome instanceof ProposalOutcome.Applied applied) {
                             history.acknowledge(node, lsn, applied.index(), log.applied());
@@ -271,7 +271,7 @@ class RaftStressIT {
         NodeId leader = nodes.other(first, second);
         isolateAfterSnapshot(second);
         for (int entry = 0; entry < UNCOMMITTED_ENTRIES; entry++) {
-            var unused = nodes.log(leader).propose(PADDING, RatisNodes.DEADLINE);
+            var _ = nodes.log(leader).propose(PADDING, RatisNodes.DEADLINE);
         }
         stop(second);
         if (restartsLeader) {

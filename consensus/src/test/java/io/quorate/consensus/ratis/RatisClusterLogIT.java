@@ -225,7 +225,7 @@ class RatisClusterLogIT {
                 .allSatisfy(proposal -> assertThat(proposal.get(2 * DEADLINE.toSeconds(), TimeUnit.SECONDS)
                                 .isApplied())
                         .isFalse());
-        assertThat(proposals.get(proposals.size() - 1).get()).isInstanceOf(ProposalOutcome.NotLeader.class);
+        assertThat(proposals.getLast().get()).isInstanceOf(ProposalOutcome.NotLeader.class);
         assertThat(nodes.log(partitioned).leadership().leader()).isEmpty();
         assertThat(nodes.log(partitioned).health()).isEqualTo(new LogHealth.Healthy());
         nodes.heal();
@@ -289,7 +289,7 @@ class RatisClusterLogIT {
     @Test
     void a_log_is_empty_only_before_the_first_leader() throws Exception {
         NodeId late = new NodeId("node-d");
-        String unused = nodes.startNew(late, 1);
+        var _ = nodes.startNew(late, 1);
         assertThat(nodes.log(late).isEmpty()).isTrue();
 
         nodes.stopAll();

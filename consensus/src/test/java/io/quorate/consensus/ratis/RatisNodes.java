@@ -348,7 +348,7 @@ public final class RatisNodes implements LogsUnderTest {
     void writeBeyondSnapshots() throws Exception {
         ClusterCommand refused = new ClusterCommand.EndSwitchover(1, false, "x".repeat(1000));
         for (int written = 0; written < 4 * SEGMENT_BYTES; written += 1000) {
-            ProposalOutcome unused = propose(awaitLeader(), refused);
+            var _ = propose(awaitLeader(), refused);
         }
     }
 

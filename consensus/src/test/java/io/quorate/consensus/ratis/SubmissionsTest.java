@@ -86,7 +86,7 @@ class SubmissionsTest {
             answers.add(submissions.request(LONG, reason -> reason, answer -> awaitRelease()));
         }
 
-        assertThat(get(answers.get(answers.size() - 1))).contains("1000 requests are already waiting");
+        assertThat(get(answers.getLast())).contains("1000 requests are already waiting");
     }
 
     private void awaitRelease() {

@@ -59,7 +59,7 @@ class PromotionTransitionsTest {
     }
 
     private static Promotion last(ClusterState state) {
-        return state.history().get(state.history().size() - 1);
+        return state.history().getLast();
     }
 
     @Test

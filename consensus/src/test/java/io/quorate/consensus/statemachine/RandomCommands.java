@@ -418,7 +418,7 @@ final class RandomCommands {
     /** Returns the next command of a walk in which the Raft logs of the members are often damaged. */
     ClusterCommand withRepairs(ClusterState state) {
         return state.latestMember(node())
-                .filter(unused -> random.nextInt(10) == 0)
+                .filter(_ -> random.nextInt(10) == 0)
                 .<ClusterCommand>map(member -> random.nextBoolean()
                         ? new RecordKeptWal(
                                 member.id(),

@@ -83,7 +83,7 @@ public final class HtmlManual {
                 }
             }
 
-            /** Omits pictures, because the agent holds a response in memory until the client has read it. */
+            /* Omits pictures, because the agent holds a response in memory until the client has read it. */
             @Override
             public void visit(Image image) {
                 image.unlink();

@@ -146,7 +146,7 @@ class ReleaseIT {
     /** Checks that a restarted agent logs the reason and exits without changing anything. */
     private static void assertRefusal(LocalCluster cluster, String node, String expectedMessage) throws IOException {
         Path exit = cluster.node(node).resolve("agent.exit");
-        ProgramRun unused = cluster.run("start", node);
+        var _ = cluster.run("start", node);
         cluster.awaitThat("the agent of " + node + " refuses to start", SOON, () -> Files.exists(exit));
         assertThat(Files.readString(exit).strip()).isEqualTo("5");
         assertThat(LocalCluster.end(cluster.node(node).resolve("log/agent.log")))

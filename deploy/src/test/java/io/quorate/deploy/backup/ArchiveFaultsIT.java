@@ -90,7 +90,7 @@ class ArchiveFaultsIT {
             List<String> labels = new ArrayList<>(backups.labels());
             labels.removeAll(earlier);
             assertThat(labels).as("backups after the faults").isNotEmpty();
-            assertLatest(backups, labels.get(labels.size() - 1), all);
+            assertLatest(backups, labels.getLast(), all);
         }
     }
 

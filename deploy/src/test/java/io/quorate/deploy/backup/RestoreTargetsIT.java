@@ -45,7 +45,7 @@ class RestoreTargetsIT {
         try (BackupRepository backups = new BackupRepository(cluster)) {
             backups.turnOn();
             List<String> initialBackups = backups.labels();
-            String first = initialBackups.get(initialBackups.size() - 1);
+            String first = initialBackups.getLast();
             backups.sql("CREATE TABLE t AS SELECT 1 AS id");
             String xid = backups.sql("INSERT INTO t VALUES (2) RETURNING pg_current_xact_id()");
             backups.sql("INSERT INTO t VALUES (3)");
@@ -94,7 +94,7 @@ class RestoreTargetsIT {
         try (BackupRepository backups = new BackupRepository(cluster)) {
             backups.turnOn();
             List<String> initialBackups = backups.labels();
-            String first = initialBackups.get(initialBackups.size() - 1);
+            String first = initialBackups.getLast();
             backups.sql("CREATE TABLE t AS SELECT 1 AS id");
             String before = backups.sql("SELECT now()");
             backups.sql("INSERT INTO t VALUES (2)");

@@ -9,7 +9,6 @@ import io.quorate.deploy.harness.ClusterLocation;
 import io.quorate.deploy.harness.ClusterShape;
 import io.quorate.deploy.harness.ClusterStatus;
 import io.quorate.deploy.harness.ClusterTemplate;
-import io.quorate.deploy.harness.FaultMeasurement;
 import io.quorate.deploy.harness.IdleCost;
 import io.quorate.deploy.harness.Incident;
 import io.quorate.deploy.harness.InsertLoad;
@@ -196,7 +195,7 @@ class BenchmarkIT {
                     "%",
                     processors.percentBusy(around.get(0).at(), around.get(1).at()));
             cluster.run("start", incident.primary());
-            FaultMeasurement unused = incident.report(figure, load, Duration.ZERO);
+            var _ = incident.report(figure, load, Duration.ZERO);
         }
     }
 

@@ -29,7 +29,7 @@ record AgentHeap(String pid, Path log) {
     int liveMegabytes() throws IOException {
         jcmd("GC.run");
         List<Integer> after = sizes(2);
-        return after.get(after.size() - 1);
+        return after.getLast();
     }
 
     /** Returns the largest heap use before any collection, which includes garbage. */

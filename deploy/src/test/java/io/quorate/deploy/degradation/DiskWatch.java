@@ -23,7 +23,7 @@ record DiskWatch(long operationsPerSecond, long kilobytesPerSecond, long longest
     /** Watches the devices for the given time. The flushes are timed on the last volume, which holds the WAL. */
     static DiskWatch during(Duration time, List<Path> volumes) throws IOException {
         List<Reading> readings = new ArrayList<>();
-        Path probe = volumes.get(volumes.size() - 1).resolve("flush-probe");
+        Path probe = volumes.getLast().resolve("flush-probe");
         long end = System.nanoTime() + time.toNanos();
         AtomicLong longest = new AtomicLong();
         CompletableFuture<Void> flush = CompletableFuture.completedFuture(null);

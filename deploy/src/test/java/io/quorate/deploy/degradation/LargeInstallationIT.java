@@ -286,8 +286,7 @@ class LargeInstallationIT {
             entry.put("backup-timestamp-start", time.toEpochSecond(ZoneOffset.UTC));
             entry.put("backup-timestamp-stop", time.toEpochSecond(ZoneOffset.UTC) + 1);
             if (!week.isEmpty()) {
-                entry.putAll(Map.of(
-                        "backup-type", "incr", "backup-prior", week.get(week.size() - 1), "backup-reference", week));
+                entry.putAll(Map.of("backup-type", "incr", "backup-prior", week.getLast(), "backup-reference", week));
             }
             lines.add(first + hour, label + "=" + template.pojoNode(entry));
             Files.writeString(Files.createDirectories(directory.resolve(label)).resolve("backup.manifest"), "\n");

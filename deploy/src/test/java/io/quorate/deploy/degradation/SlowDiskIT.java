@@ -148,9 +148,8 @@ class SlowDiskIT {
                         onOldPrimary.get(i).at() - onOldPrimary.get(i - 1).at()))
                 .max(Comparator.naturalOrder())
                 .orElseThrow();
-        Duration span =
-                Duration.ofNanos(onOldPrimary.get(onOldPrimary.size() - 1).at()
-                        - onOldPrimary.get(0).at());
+        Duration span = Duration.ofNanos(
+                onOldPrimary.getLast().at() - onOldPrimary.get(0).at());
         System.out.printf(
                 "%d commits in %d s on the old primary, longest pause %d ms%n",
                 onOldPrimary.size(), span.toSeconds(), longest.toMillis());

@@ -2,7 +2,6 @@ package io.quorate.deploy.failover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.consensus.needs.Needs;
 import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.HostSystems;
 import io.quorate.deploy.harness.Incident;
@@ -10,8 +9,8 @@ import io.quorate.deploy.harness.InsertLoad;
 import io.quorate.deploy.harness.NetworkedCluster;
 import io.quorate.deploy.harness.NodeProcesses;
 import io.quorate.deploy.harness.ServerProbe;
+import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -31,34 +30,24 @@ class PlatformIT {
     void a_frozen_primary_is_fenced_and_replaced_with_rust_coreutils() throws Exception {
         try (NetworkedCluster cluster = NetworkedCluster.upWithPrefix(HostSystems.RUST_COREUTILS)) {
             failOver(cluster);
+            assertNoWarningsOfTheJvm(cluster);
         }
     }
 
-    @Tag("slow")
-    @Test
-    @Requires(namespaces = true, tools = "java25")
-    void a_frozen_primary_is_fenced_and_replaced_on_java_25_without_warnings() throws Exception {
-        Path java = Needs.java25();
-        try (NetworkedCluster cluster = NetworkedCluster.upWithPrefix(List.of("env", "JAVA_HOME=" + java))) {
-            failOver(cluster);
-
-            for (String name : NetworkedCluster.NAMES) {
-                assertThat(Path.of("/proc/" + cluster.agent(name) + "/exe").toRealPath())
-                        .isEqualTo(java.resolve("bin/java").toRealPath());
-                assertThat(Files.readAllLines(cluster.node(name).resolve("log/agent.log")))
-                        .filteredOn(line -> !line.matches(LOG_LINE))
-                        .noneMatch(line -> line.matches("(?i).*warning.*"));
-            }
-            String overTcp = "CLUSTERCTL_LOCAL_SOCKET=off " + STATUS;
-            for (String command : List.of(STATUS, overTcp, "quorate-agent --version")) {
-                String onlyErrors = "export JAVA_HOME='" + java + "'; " + command + " 2>&1 >/dev/null";
-                assertThat(cluster.shell("n1", onlyErrors)).as(command).isEmpty();
-            }
-            // The JVM prints the warnings of its unified logging to standard output.
-            assertThat(cluster.shell("n1", "JAVA_HOME='" + java + "' " + STATUS))
-                    .startsWith("{")
-                    .endsWith("}");
+    private static void assertNoWarningsOfTheJvm(NetworkedCluster cluster) throws IOException {
+        for (String name : NetworkedCluster.NAMES) {
+            assertThat(Files.readAllLines(cluster.node(name).resolve("log/agent.log")))
+                    .filteredOn(line -> !line.matches(LOG_LINE))
+                    .noneMatch(line -> line.matches("(?i).*warning.*"));
         }
+        String overTcp = "CLUSTERCTL_LOCAL_SOCKET=off " + STATUS;
+        for (String command : List.of(STATUS, overTcp, "quorate-agent --version")) {
+            assertThat(cluster.shell("n1", command + " 2>&1 >/dev/null"))
+                    .as(command)
+                    .isEmpty();
+        }
+        // The JVM prints the warnings of its unified logging to standard output.
+        assertThat(cluster.shell("n1", STATUS)).startsWith("{").endsWith("}");
     }
 
     /** Freezes the primary's agent, so that its guards must kill the server and raise the fence. */

@@ -52,7 +52,7 @@ final class SyncListWatch implements AutoCloseable {
 
     /** Returns the latest value, or an empty string if there is none yet. */
     synchronized String current() {
-        return seen.isEmpty() ? "" : seen.get(seen.size() - 1);
+        return seen.isEmpty() ? "" : seen.getLast();
     }
 
     private void watch(LocalCluster cluster, String node) {
@@ -74,7 +74,7 @@ final class SyncListWatch implements AutoCloseable {
     }
 
     private synchronized void note(@Nullable String list) {
-        if (list != null && (seen.isEmpty() || !seen.get(seen.size() - 1).equals(list))) {
+        if (list != null && (seen.isEmpty() || !seen.getLast().equals(list))) {
             seen.add(list);
             notifyAll();
         }

@@ -35,7 +35,7 @@ class RenamedDirectoryIT {
     private static final Duration COMMAND = Duration.ofMinutes(1);
 
     /** What exists at the original path after the rename. */
-    private enum Replacement {
+    enum Replacement {
         NOTHING,
         AN_EMPTY_DIRECTORY,
         A_COPY
@@ -126,8 +126,7 @@ class RenamedDirectoryIT {
         String data = cluster.data(node).toString();
         // Files appear and disappear during this copy, so errors are ignored. The second copy makes the result
         // consistent.
-        var unused =
-                ProgramRun.of(Map.of(), COMMAND, ServerAccount.command(List.of("cp", "-a", data, copy.toString())));
+        var _ = ProgramRun.of(Map.of(), COMMAND, ServerAccount.command(List.of("cp", "-a", data, copy.toString())));
         cluster.succeed("freeze", node, "host");
         try {
             succeed(List.of("cp", "-a", "--update", data + "/.", copy.toString()));

@@ -237,7 +237,7 @@ public final class BackupRepository implements AutoCloseable {
                     .isZero();
             return numbers(rows.stdout());
         } finally {
-            ProgramRun unused = pgCtl(directory, "stop", "-m", "fast", "-t", "120");
+            var _ = pgCtl(directory, "stop", "-m", "fast", "-t", "120");
         }
     }
 

@@ -153,7 +153,7 @@ public record Incident(LocalCluster cluster, ClusterStatus before, String primar
 
     private JsonNode lastPromotion() {
         List<JsonNode> promotions = promotions();
-        return promotions.get(promotions.size() - 1);
+        return promotions.getLast();
     }
 
     /** Returns the promotions, oldest first. */

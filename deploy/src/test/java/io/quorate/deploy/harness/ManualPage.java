@@ -31,7 +31,7 @@ public final class ManualPage {
             } else if (fence.isEmpty() && line.startsWith("#")) {
                 heading = line.replaceFirst("#+ ", "");
             } else if (fence.equals("```" + language)) {
-                sections.computeIfAbsent(heading, unused -> new ArrayList<>()).add(line);
+                sections.computeIfAbsent(heading, _ -> new ArrayList<>()).add(line);
             }
         }
     }

@@ -97,7 +97,7 @@ public final class SharedCluster
     }
 
     private Running running(ExtensionContext context) {
-        return store(context).getOrComputeIfAbsent(own, Running::new, Running.class);
+        return store(context).computeIfAbsent(own, Running::new, Running.class);
     }
 
     private static ExtensionContext.Store store(ExtensionContext context) {

@@ -46,7 +46,7 @@ class Arm64IT {
         #!/bin/sh
         case \\$* in
             *' '*/n[12]/quorate-agent.yaml*)
-                export JAVA_HOME=$arm64/jvm/default-java QUORATE_POSTGRES_BINARIES=$arm64/postgresql/17/bin
+                export JAVA_HOME=$arm64/jvm/java-25-openjdk-arm64 QUORATE_POSTGRES_BINARIES=$arm64/postgresql/17/bin
                 export QUORATE_POSTGRES_UNRESPONSIVE_TIMEOUT=2min
                 ;;
         esac

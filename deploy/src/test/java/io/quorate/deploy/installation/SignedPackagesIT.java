@@ -60,7 +60,7 @@ class SignedPackagesIT {
         Release: 1
         Summary: system
         License: none
-        Provides: /bin/sh bash coreutils findutils grep sed util-linux shadow-utils java-17-headless
+        Provides: /bin/sh bash coreutils findutils grep sed util-linux shadow-utils java-25-headless
         %description
         %files
         %ghost /usr/lib/jvm/jre

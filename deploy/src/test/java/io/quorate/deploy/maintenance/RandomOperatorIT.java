@@ -278,8 +278,7 @@ class RandomOperatorIT {
 
         boolean tookEffect =
                 fault.lasts() ? isReported || fault.wasRepairedByAgent(log) : files.raftIncarnation() > incarnation;
-        effects.computeIfAbsent(fault + " on a " + role, unused -> new ArrayList<>())
-                .add(tookEffect);
+        effects.computeIfAbsent(fault + " on a " + role, _ -> new ArrayList<>()).add(tookEffect);
     }
 
     /** Injects the fault shortly before or after the command starts. A killed host either reboots at once or stays off. */

@@ -33,7 +33,7 @@ final class WalLoad implements AutoCloseable {
 
     /** Schedules the next write first, so that writes that an outage has prevented are not made up for in a burst. */
     private void write() {
-        var unused = thread.schedule(this::write, 1000 / WRITES_PER_SECOND, TimeUnit.MILLISECONDS);
+        var _ = thread.schedule(this::write, 1000 / WRITES_PER_SECOND, TimeUnit.MILLISECONDS);
         try {
             primary.value("SELECT set_config('synchronous_commit', 'local', true)"
                     + " || pg_logical_emit_message(true, 'load', repeat(repeat('x', 1024), " + (bytesPerWrite >> 10)

@@ -164,7 +164,7 @@ class ManualPagesIT {
             outside.apply("pg_ctl promote -D /srv/standby; " + psql + "'DROP ROLE after_switchover'")
                     .checkedOutput();
         } finally {
-            ProgramRun unused = outside.apply("pg_ctl stop -m immediate -D /srv/standby");
+            var _ = outside.apply("pg_ctl stop -m immediate -D /srv/standby");
             LocalCluster.remove(home);
         }
     }

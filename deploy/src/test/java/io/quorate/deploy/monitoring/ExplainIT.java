@@ -160,9 +160,7 @@ class ExplainIT {
     }
 
     private static long lastNumber(List<JsonNode> events) {
-        return events.isEmpty()
-                ? 0
-                : events.get(events.size() - 1).path("number").asLong();
+        return events.isEmpty() ? 0 : events.getLast().path("number").asLong();
     }
 
     private static JsonNode runJson(LocalCluster cluster, String... words) {

@@ -68,7 +68,7 @@ class LargeRebuildIT {
         resumeHalfway(node);
         changeOnePercent(node);
         cluster.succeed("clusterctl", "reinit", standbys.get(1), "--yes", "--delta");
-        double unused = copiedShare(standbys.get(1), "tables written by WAL replay");
+        var _ = copiedShare(standbys.get(1), "tables written by WAL replay");
 
         CompletableFuture<ProgramRun> clone = CompletableFuture.supplyAsync(() ->
                 cluster.run("clusterctl", "reinit", node, "--yes", "--from=" + standbys.get(1), LIMIT, "--timeout=40"));

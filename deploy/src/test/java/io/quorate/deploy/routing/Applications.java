@@ -2,6 +2,7 @@ package io.quorate.deploy.routing;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.consensus.needs.Needs;
 import io.quorate.deploy.harness.ExternalProgram;
 import io.quorate.deploy.harness.Leftovers;
 import io.quorate.deploy.harness.LocalCluster;
@@ -70,7 +71,7 @@ final class Applications implements AutoCloseable {
         for (List<String> command : commands.values()) {
             programs.add(ExternalProgram.start(
                     command,
-                    Map.of("PGPASSWORD", password, "NODE_PATH", "/usr/share/nodejs"),
+                    Map.of("PGPASSWORD", password, "NODE_PATH", debian + "/root/usr/share/nodejs"),
                     Files.createTempDirectory(folder, "program")));
         }
     }
@@ -85,14 +86,7 @@ final class Applications implements AutoCloseable {
                         "-cp",
                         requireNonNull(System.getProperty("java.class.path")),
                         HikariApplicationMain.class.getName());
-            // Debian's Node.js loads its modules from absolute paths.
-            case "node-postgres" ->
-                List.of(
-                        "chroot",
-                        debian + "/root",
-                        "/usr/bin/node",
-                        "-e",
-                        Files.readString(SOURCES.resolve("write.js")));
+            case "node-postgres" -> List.of(Needs.node().toString(), SOURCES + "/write.js");
             case "pgx" -> List.of(folder + "/pgx");
             default -> List.of(debian + "/bin/python3", SOURCES + "/write.py");
         };

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.TestInstance;
 @Tag("routing")
 @Requires(
         namespaces = true,
-        tools = {"haproxy", "keepalived"})
+        tools = {"haproxy", "keepalived", "node"})
 class ApplicationsIT {
     private static final List<String> DRIVERS =
             List.of("psycopg", "psycopg-busy", "psycopg-new", "sqlalchemy", "asyncpg", "jdbc", "node-postgres", "pgx");

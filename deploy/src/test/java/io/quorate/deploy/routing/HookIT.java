@@ -89,7 +89,7 @@ class HookIT {
     private static String lastCall(LocalCluster cluster, String node) throws IOException {
         Path calls = cluster.node(node).resolve("state/hook.calls");
         List<String> lines = Files.exists(calls) ? Files.readAllLines(calls) : List.of();
-        return lines.isEmpty() ? "" : lines.get(lines.size() - 1);
+        return lines.isEmpty() ? "" : lines.getLast();
     }
 
     private String role(String node) throws IOException {

@@ -75,6 +75,6 @@ final class JavaSyntax {
         } catch (IOException e) {
             throw new UncheckedIOException("cannot parse the Java files", e);
         }
-        return parsed;
+        return List.copyOf(parsed);
     }
 }

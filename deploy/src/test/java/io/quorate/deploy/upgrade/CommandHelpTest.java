@@ -89,6 +89,6 @@ class CommandHelpTest {
         String[] arguments = words.stream().skip(1).toArray(String[]::new);
         List<CommandLine> commands =
                 command(words.get(0)).commandLine().parseArgs(arguments).asCommandLineList();
-        return commands.get(commands.size() - 1).getCommandSpec();
+        return commands.getLast().getCommandSpec();
     }
 }

@@ -167,7 +167,7 @@ public final class ActiveSettings {
                 .map(each -> each.getValue().origin() + " " + each.getKey() + " "
                         + each.getValue().text() + "\n")
                 .collect(Collectors.joining());
-        boolean unused = DurableFiles.ofAgent().writeChanged(stateDirectory.resolve(FILE), text);
+        var _ = DurableFiles.ofAgent().writeChanged(stateDirectory.resolve(FILE), text);
     }
 
     /** Returns the settings whose value in the given configuration is not the one in effect. */
@@ -186,7 +186,7 @@ public final class ActiveSettings {
             String message = "peer " + peerOf(key) + " " + location(wanted) + " is not a member of the cluster:"
                     + " add it with 'clusterctl member add', or remove it from the file";
             return Optional.of(new Difference(key, wanted.path(), "not a member", message, true))
-                    .filter(unused -> isPeerName(key));
+                    .filter(_ -> isPeerName(key));
         }
         Value active = values.getOrDefault(key, new Value(Origin.DEFAULT, NOT_SET));
         if (active.text().equals(wanted.value())) {

@@ -47,7 +47,7 @@ public record Address(String host, int port) {
         Address address = new Address(
                 bracketed ? host.substring(1, host.length() - 1) : host, Integer.parseInt(matcher.group(2)));
         if (address.host.contains(":")) {
-            InetAddress unused = address.literal();
+            var _ = address.literal();
         }
         return address;
     }

@@ -113,7 +113,7 @@ public final class ConnectionString {
                 .forEach(keyword -> requireOneOf(keyword, "/\\P{Cc}*", "an absolute path"));
         String mode = value("sslmode").orElse(previous.sslMode());
         Source source = new Source(hosts(), !mode.equals("prefer"), stanza, repository, login(mode, previous));
-        Optional<BackupPlan> unused = BackupPlan.ofSource(source, Map.of());
+        var _ = BackupPlan.ofSource(source, Map.of());
         return source;
     }
 

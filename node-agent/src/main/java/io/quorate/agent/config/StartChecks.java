@@ -179,7 +179,7 @@ public final class StartChecks {
         if (!config.isPlaintext()
                 && CertificateAuthority.isNeeded(secrets, config.directories().state())) {
             try {
-                CertificateAuthority unused = CertificateAuthority.read(secrets);
+                var _ = CertificateAuthority.read(secrets);
             } catch (IdentityException e) {
                 failures.add(Schema.SECRETS_DIRECTORY.path() + ": " + e.getMessage());
             }

@@ -160,14 +160,14 @@ public final class Checksums {
                 .array();
         // A damaged promise is always treated as unknown. The checksum alone also fits into the inode on a full disk.
         if (nameOf(file).equals(PROMISE) || withCopy.length > MAX_BYTES || !set(next, ATTRIBUTE, withCopy)) {
-            boolean unused = set(next, ATTRIBUTE, Arrays.copyOf(withCopy, Integer.BYTES));
+            var _ = set(next, ATTRIBUTE, Arrays.copyOf(withCopy, Integer.BYTES));
         }
     }
 
     /** Makes the loss of a promise file detectable. The file must be durable already. */
     static void recordExistence(Path file) {
         if (nameOf(file).equals(PROMISE) && !hasExisted(file)) {
-            boolean unused = set(file.resolveSibling("."), HAS_PROMISE, new byte[] {1});
+            var _ = set(file.resolveSibling("."), HAS_PROMISE, new byte[] {1});
         }
     }
 

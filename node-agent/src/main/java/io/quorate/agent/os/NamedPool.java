@@ -30,7 +30,7 @@ public final class NamedPool implements AutoCloseable {
     public void close() {
         executor.shutdownNow();
         try {
-            boolean unused = executor.awaitTermination(500, TimeUnit.MILLISECONDS);
+            var _ = executor.awaitTermination(500, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -100,7 +100,7 @@ public final class TaskRunner implements AutoCloseable {
 
     /** Requests an additional run. Several requests that are waiting result in one run. */
     public synchronized void runSoon() {
-        boolean unused = queue.contains(run) || execute(run);
+        var _ = queue.contains(run) || execute(run);
     }
 
     /** Brings the next periodic run forward, unless it is due before the delay has passed. */
@@ -140,7 +140,7 @@ public final class TaskRunner implements AutoCloseable {
         long latest = System.nanoTime() + NEVER;
         while (true) {
             // An interrupt cancels only the run at which it was aimed.
-            boolean unused = Thread.interrupted();
+            var _ = Thread.interrupted();
             long now = System.nanoTime();
             if (dueAt - now <= 0) {
                 dueAt += NEVER;

@@ -4,7 +4,6 @@ import io.quorate.agent.os.DurableFiles;
 import io.quorate.consensus.model.AuthorityRotation;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -140,7 +139,7 @@ public record AuthorityFiles(Path secrets) {
     }
 
     private void write(String name, String text) throws IOException {
-        boolean unused = DurableFiles.secretsOfAgent().writeChanged(secrets.resolve(name), text);
+        var _ = DurableFiles.secretsOfAgent().writeChanged(secrets.resolve(name), text);
     }
 
     private void whileLocked(Change change) throws IdentityException, IOException {
@@ -150,7 +149,7 @@ public record AuthorityFiles(Path secrets) {
                 Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
             // Closing the channel releases the lock.
-            FileLock unused = channel.lock();
+            var _ = channel.lock();
             change.run();
         }
     }

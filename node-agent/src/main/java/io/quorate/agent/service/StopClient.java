@@ -83,7 +83,7 @@ public final class StopClient {
         try (TimedLines agent = new TimedLines(SocketChannel.open(UnixDomainSocketAddress.of(socket)))) {
             agent.writeRequest(StopListener.AUDIT + command + " " + arguments);
             // Wait, so that the line is logged when the command returns.
-            Optional<String> unused = agent.next(AUDIT_TIMEOUT);
+            var _ = agent.next(AUDIT_TIMEOUT);
         } catch (IOException notThere) {
             LOG.atDebug().setCause(notThere).log("could not connect to an agent on socket {}", socket);
         }

@@ -85,7 +85,7 @@ final class ConfigText {
         } catch (ConfigException e) {
             List<String> problems = new ArrayList<>();
             e.problems().forEach(problem -> problems.add(problem.replace(file.toString(), "FILE")));
-            return problems;
+            return List.copyOf(problems);
         }
     }
 

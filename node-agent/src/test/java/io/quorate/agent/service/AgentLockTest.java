@@ -22,7 +22,7 @@ public class AgentLockTest {
     public static void main(String[] state) throws IOException {
         Optional<AgentLock> lock = AgentLock.tryAcquire(Path.of(state[0]));
         System.out.println(lock.isPresent());
-        int unused = System.in.read();
+        var _ = System.in.read();
     }
 
     /** Starts a process that takes the lock like an agent. */

@@ -4,7 +4,6 @@ import io.quorate.agent.core.observation.HealthCondition;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.util.Optional;
-import java.util.concurrent.Future;
 
 /** A simulated host with its clocks, disk, PostgreSQL server, guards, and an agent that a service manager restarts. */
 final class Host {
@@ -179,7 +178,7 @@ final class Host {
     /** Requests a restart of PostgreSQL in place, and ignores the result. */
     void restartServer() {
         agent.filter(any -> !isWitness).ifPresent(running -> {
-            Future<?> unused = running.restartServer();
+            var _ = running.restartServer();
         });
     }
 

@@ -105,7 +105,7 @@ final class Network {
      * arrive.
      */
     void send(NodeId from, NodeId to, Runnable arrival) {
-        long unused = sendInOrder(0, from, to, arrival);
+        var _ = sendInOrder(0, from, to, arrival);
     }
 
     /**

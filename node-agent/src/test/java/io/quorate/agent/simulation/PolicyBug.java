@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Seeded bugs like those of {@link SeededBug}, for changes of the policy. */
@@ -71,7 +70,7 @@ public enum PolicyBug implements Parts.Policies {
                 if (state.activeSettings().eagerFailover()
                         && state.settings().equals(state.activeSettings().withEagerFailover(false))) {
                     state.established().ifPresent(record -> {
-                        Future<?> unused = real.propose(
+                        var _ = real.propose(
                                 new ActivatePolicy(
                                         host.id(),
                                         record.epoch(),

@@ -76,7 +76,7 @@ final class RaftGroup {
 
     /** Returns the latest committed state, whether or not any member has learned of it. */
     ClusterState newest() {
-        return states.get(states.size() - 1).state();
+        return states.getLast().state();
     }
 
     void setListeners(Set<NodeId> nodes) {
@@ -173,7 +173,7 @@ final class RaftGroup {
     }
 
     private ProposalOutcome append(ClusterCommand command) {
-        AppliedState before = states.get(states.size() - 1);
+        AppliedState before = states.getLast();
         Transition transition = parts.apply(before.state(), command);
         if (transition.breaksInvariant()) {
             throw new Violation("the state machine breaks an invariant: " + transition.rejection());
@@ -201,7 +201,7 @@ final class RaftGroup {
         if (member.isUp()
                 && leader.filter(from -> network.isOpenBothWays(from, member.id()))
                         .isPresent()) {
-            member.onApplied(states.get(states.size() - 1));
+            member.onApplied(states.getLast());
         }
     }
 
@@ -248,7 +248,7 @@ final class RaftGroup {
         leaderless = 0;
         inherit();
         members.values().stream().filter(this::hearsLeader).forEach(member -> {
-            member.onApplied(states.get(states.size() - 1));
+            member.onApplied(states.getLast());
             member.onLeaderContact(term, leader);
         });
     }

@@ -153,7 +153,7 @@ public enum SeededBug implements Parts {
                 public ActionResult<Promoted> promote(
                         Timeline timeline, Epoch epoch, SyncSet set, BooleanSupplier isLeaseSafe, Duration deadline) {
                     ActionResult<Promoted> promoted = real.promote(timeline, epoch, set, isLeaseSafe, deadline);
-                    ActionResult<Void> unused = real.admitClients(deadline);
+                    var _ = real.admitClients(deadline);
                     return promoted;
                 }
             };
@@ -175,7 +175,7 @@ public enum SeededBug implements Parts {
                             : cut;
                 }
 
-                /** Removes the check for lost WAL, which would also wait for replay. */
+                /* Removes the check for lost WAL, which would also wait for replay. */
                 @Override
                 public Optional<WalSteps> walSteps() {
                     return Optional.empty();
@@ -242,7 +242,7 @@ public enum SeededBug implements Parts {
             return ClusterState.FORMAT_VERSION;
         }
 
-        /** Slows down every standby, because the bug shows only if all of them are behind the last renewal. */
+        /* Slows down every standby, because the bug shows only if all of them are behind the last renewal. */
         @Override
         public PostgresServer server(Host host, PostgresServer real) {
             host.postgres().streamSlowly(true);

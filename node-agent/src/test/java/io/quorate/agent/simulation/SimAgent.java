@@ -29,7 +29,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 
 /**
  * One agent process. It runs the real control loop, rule tables, request handlers and lease clock on the simulated
@@ -134,7 +133,7 @@ public final class SimAgent {
      */
     void leave(Runnable onExit) {
         CompletableFuture<Void> kept = loop.extendLeaseForRestart();
-        CompletableFuture<Void> unused = kept.thenRun(() -> process.after(dice.millis(0, 20), onExit));
+        CompletableFuture<Void> _ = kept.thenRun(() -> process.after(dice.millis(0, 20), onExit));
         process.after(LAST_RENEWAL, onExit);
         wake();
     }
@@ -148,7 +147,7 @@ public final class SimAgent {
     /** Requests a new clone, and ignores the result. */
     void reinit() {
         wake();
-        Future<?> unused = loop.submit(ServerRequest.REINIT);
+        var _ = loop.submit(ServerRequest.REINIT);
     }
 
     /** Returns what this agent would answer to a status request. */

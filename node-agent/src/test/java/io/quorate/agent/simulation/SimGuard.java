@@ -114,7 +114,7 @@ public final class SimGuard implements LeaseGuard {
     @Override
     public void dismiss() {
         forget();
-        boolean unused = markNoLease();
+        var _ = markNoLease();
     }
 
     @Override

@@ -83,7 +83,7 @@ public final class SimLogs implements LogsUnderTest {
                 if (next != null) {
                     next.run();
                 } else if (!isAhead) {
-                    boolean unused = events.next(Long.MAX_VALUE);
+                    var _ = events.next(Long.MAX_VALUE);
                 }
             }
         } catch (InterruptedException e) {
@@ -106,7 +106,7 @@ public final class SimLogs implements LogsUnderTest {
     }
 
     private void between(Runnable change) {
-        boolean unused = runBetweenEvents(() -> {
+        boolean _ = runBetweenEvents(() -> {
             change.run();
             return true;
         });

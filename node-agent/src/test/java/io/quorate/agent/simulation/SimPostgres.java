@@ -414,7 +414,7 @@ final class SimPostgres {
     }
 
     void forget(WalStream ended) {
-        boolean unused = streams.remove(ended.standby(), ended);
+        var _ = streams.remove(ended.standby(), ended);
     }
 
     private void forgetSilent() {

@@ -45,7 +45,7 @@ public final class SimRestartSteps extends ServerWrapper implements RestartSteps
     public ActionResult<WalPosition> stopForRestart(Duration deadline) {
         if (!has(RestartBug.LOCKED_ONLY_AFTER_THE_STOP)) {
             // The stop is safe without the lock.
-            ActionResult<Void> unused = port.exclusively("stopForRestart", this::lock);
+            ActionResult<Void> _ = port.exclusively("stopForRestart", this::lock);
         }
         return port.stopFast(deadline);
     }
@@ -55,7 +55,7 @@ public final class SimRestartSteps extends ServerWrapper implements RestartSteps
         return port.exclusively("startAsPrimary", () -> {
             ActionResult<Void> result = start(served, isLeaseSafe, deadline);
             if (result instanceof ActionResult.Failed<Void>) {
-                boolean unused = port.kill(Duration.ZERO);
+                var _ = port.kill(Duration.ZERO);
             }
             unlock();
             return result;

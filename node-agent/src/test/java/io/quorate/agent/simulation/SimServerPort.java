@@ -189,7 +189,7 @@ public final class SimServerPort implements PostgresServer {
                 Duration.ofSeconds(10));
         // A promotion that an earlier agent requested may have finished first, on another timeline.
         if (!isDone || !server.isWritable() || !disk.wal.timeline().equals(timeline)) {
-            boolean unused = kill(Duration.ZERO);
+            var _ = kill(Duration.ZERO);
             return abortPromotion(before, "the promotion did not complete");
         }
         disk.installFence();

@@ -377,7 +377,7 @@ class SitesSimulationTest {
         void cutFromCoordinator(NodeId node) {
             // The simulated agents measure their links only if their disks have a delay.
             world.hosts().forEach(host -> world.raft().member(host.id()).slowDownDisk(1));
-            NodeId witness = world.hosts().get(world.hosts().size() - 1).id();
+            NodeId witness = world.hosts().getLast().id();
             world.raft().transfer(world.raft().leader().orElseThrow(), witness);
             passSeconds(2);
             assertThat(world.raft().leader()).contains(witness);

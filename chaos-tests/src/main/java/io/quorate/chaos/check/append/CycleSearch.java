@@ -90,7 +90,7 @@ final class CycleSearch {
         Collections.reverse(path);
         List<Dependency> cycle = new ArrayList<>(List.of(start));
         cycle.addAll((kinds & Dependency.Kind.REAL_TIME.bit()) == 0 ? path : shortenByRealTime(path));
-        return cycle;
+        return List.copyOf(cycle);
     }
 
     /**

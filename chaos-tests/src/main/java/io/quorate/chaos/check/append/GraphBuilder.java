@@ -63,7 +63,7 @@ final class GraphBuilder {
         List<Element> later = unread.getOrDefault(key, List.of());
         if (!values.isEmpty()) {
             // An element that was acknowledged but never read must come after all elements that were read.
-            Element end = new Element(key, values.get(values.size() - 1));
+            Element end = new Element(key, values.getLast());
             later.forEach(element -> overwritten(end, element));
         }
         for (ListRead read : order.agreeing()) {

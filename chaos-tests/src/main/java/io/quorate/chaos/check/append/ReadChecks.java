@@ -57,7 +57,7 @@ final class ReadChecks {
         if (read.before().isEmpty()) {
             return;
         }
-        long end = read.before().get(read.before().size() - 1);
+        long end = read.before().getLast();
         transactions
                 .write(read.key(), end)
                 .filter(write -> !write.isLast())

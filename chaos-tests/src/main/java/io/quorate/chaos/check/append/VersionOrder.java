@@ -35,7 +35,7 @@ final class VersionOrder {
         reads.stream()
                 .filter(read -> !read.isReplicated())
                 .sorted(Comparator.comparing(ListRead::isOfPrimary)
-                        .thenComparing(read -> read.by().last().index())
+                        .thenComparingLong(read -> read.by().last().index())
                         .reversed())
                 .forEach(read -> addRead(read, findings));
     }

@@ -138,7 +138,7 @@ final class SimulatedLists {
                 }
             }
         }
-        return steps;
+        return List.copyOf(steps);
     }
 
     private List<Step> apply(Running running) {

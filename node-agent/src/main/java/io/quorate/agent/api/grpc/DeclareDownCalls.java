@@ -111,9 +111,9 @@ record DeclareDownCalls(NodeId self, Supplier<ClusterView> views, OperatorComman
         }
         CompletableFuture<?> applied = CompletableFuture.completedFuture(true);
         for (ClusterCommand command : now.commands(requestedBy)) {
-            applied = applied.thenCompose(unused -> commands.apply(command, state -> state));
+            applied = applied.thenCompose(_ -> commands.apply(command, state -> state));
         }
-        return applied.thenApply(unused -> {
+        return applied.thenApply(_ -> {
             commands.recordRequest(
                     "declared that the host of " + now.node() + " is off, which ended its lease of epoch "
                             + now.epoch(),

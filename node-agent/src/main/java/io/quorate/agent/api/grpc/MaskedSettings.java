@@ -32,6 +32,6 @@ final class MaskedSettings {
                 ? masked
                 : masked.replace(
                         SecretMask.HIDDEN,
-                        "(hidden " + numbers.computeIfAbsent(original, unused -> numbers.size() + 1) + ")");
+                        "(hidden " + numbers.computeIfAbsent(original, _ -> numbers.size() + 1) + ")");
     }
 }

@@ -81,7 +81,7 @@ final class MemberCalls {
         AddMemberReply reply = AddMemberReply.newBuilder()
                 .setMember(MemberCodec.toProto(member))
                 .build();
-        return request.getDryRun() ? dryRun(command, unused -> reply) : commands.apply(command, unused -> reply);
+        return request.getDryRun() ? dryRun(command, _ -> reply) : commands.apply(command, _ -> reply);
     }
 
     CompletableFuture<MoveMemberReply> move(MoveMemberRequest request) {
@@ -104,7 +104,7 @@ final class MemberCalls {
         requireMayLeave(node, Optional.empty());
         RemoveMember command = new RemoveMember(node, RequestChecks.requestedBy(request.getRequestedBy()));
         RemoveMemberReply reply = RemoveMemberReply.getDefaultInstance();
-        return request.getDryRun() ? dryRun(command, unused -> reply) : commands.apply(command, unused -> reply);
+        return request.getDryRun() ? dryRun(command, _ -> reply) : commands.apply(command, _ -> reply);
     }
 
     CompletableFuture<ChangeMemberReply> change(ChangeMemberRequest request) {
@@ -196,7 +196,7 @@ final class MemberCalls {
             return request.hasKept() ? repair.recordKept(confirmed(), request) : repair.carryOut(confirmed());
         }
         String node = joinToken.map(token -> token.node().name()).orElse(request.getNode());
-        Optional<Equipment.Builder> secrets = joinToken.map(unused -> joinProvisioner.secrets());
+        Optional<Equipment.Builder> secrets = joinToken.map(_ -> joinProvisioner.secrets());
         return confirmed().thenApply(state -> {
             Member member = joining(state, node);
             joinToken.ifPresent(shown -> requireCurrentIncarnation(shown, MemberIncarnation.of(member, state)));
@@ -270,7 +270,7 @@ final class MemberCalls {
     }
 
     private CompletableFuture<ClusterState> confirmed() {
-        return commands.requireConfirmed().thenApply(unused -> views.now().state());
+        return commands.requireConfirmed().thenApply(_ -> views.now().state());
     }
 
     /** Builds the member from the request, with its addresses in normalized form. */

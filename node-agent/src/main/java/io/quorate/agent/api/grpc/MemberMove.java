@@ -111,7 +111,7 @@ record MemberMove(NodeId self, ClusterView view, OperatorCommands commands, Move
 
     /** Delays the reply until the leader has changed the voters, so that success means that an old copy has no vote. */
     CompletableFuture<MoveMemberReply> replyWhenOldVoterIsRemoved(ClusterState state) {
-        return awaitRemoval(state.formerMember(memberIn(state).id()), MAX_POLLS).thenApply(unused -> reply(state));
+        return awaitRemoval(state.formerMember(memberIn(state).id()), MAX_POLLS).thenApply(_ -> reply(state));
     }
 
     private CompletableFuture<Void> awaitRemoval(Optional<Member> former, int pollsLeft) {
@@ -125,6 +125,6 @@ record MemberMove(NodeId self, ClusterView view, OperatorCommands commands, Move
         }
         return CompletableFuture.runAsync(
                         () -> {}, CompletableFuture.delayedExecutor(POLL.toMillis(), TimeUnit.MILLISECONDS))
-                .thenCompose(unused -> awaitRemoval(former, pollsLeft - 1));
+                .thenCompose(_ -> awaitRemoval(former, pollsLeft - 1));
     }
 }

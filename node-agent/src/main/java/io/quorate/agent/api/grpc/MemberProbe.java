@@ -45,7 +45,7 @@ record MemberProbe(NodeId self, Supplier<ClusterView> views, Receiver receiver, 
                 .map(seen -> view.reachableWithin().minus(seen.age()).plusMillis(1))
                 .orElse(Duration.ZERO);
         return after(untilStale)
-                .thenCompose(unused -> views.get().isReachable(member.id())
+                .thenCompose(_ -> views.get().isReachable(member.id())
                         ? CompletableFuture.completedFuture(List.of(reports(member)))
                         : probe(member));
     }
@@ -99,7 +99,7 @@ record MemberProbe(NodeId self, Supplier<ClusterView> views, Receiver receiver, 
         }
         return now.isEmpty() || now.get().age().compareTo(LastWalMessage.LONGEST_SILENCE) > 0 || end.hasPassed()
                 ? CompletableFuture.completedFuture(List.of())
-                : after(POLL).thenCompose(unused -> awaitKeepalive(member, now, end));
+                : after(POLL).thenCompose(_ -> awaitKeepalive(member, now, end));
     }
 
     /** Probes every address of the host, because the program need not listen on all of them. */

@@ -3,7 +3,9 @@ package io.quorate.agent.api.grpc;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.ChannelOption;
-import io.netty.channel.nio.NioEventLoopGroup;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -24,7 +26,8 @@ public final class NetworkThreads {
     private static final Logger LOG = LoggerFactory.getLogger(NetworkThreads.class);
     private static final int THREADS = 2;
 
-    private final NioEventLoopGroup group = new NioEventLoopGroup(THREADS, new DefaultThreadFactory("network", true));
+    private final EventLoopGroup group = new MultiThreadIoEventLoopGroup(
+            THREADS, new DefaultThreadFactory("network", true), NioIoHandler.newFactory());
 
     /** Returns a builder for a server that listens on the given address. Call this only once per instance. */
     public NettyServerBuilder builder(InetSocketAddress address) {

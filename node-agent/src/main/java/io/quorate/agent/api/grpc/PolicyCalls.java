@@ -51,7 +51,7 @@ final class PolicyCalls {
         ChangePolicyReply.Builder reply = ChangePolicyReply.newBuilder().setBefore(PolicyCodec.toProto(before));
         if (settings.equals(before.settings())) {
             return commands.requireConfirmed()
-                    .thenApply(unused -> reply.setVersion(reply.getBefore()).build());
+                    .thenApply(_ -> reply.setVersion(reply.getBefore()).build());
         }
         if (!settings.sites().equals(SitePolicy.DEFAULT)) {
             commands.requireFormat(ClusterCommand.SITES_FORMAT);
@@ -70,7 +70,7 @@ final class PolicyCalls {
         if (request.getDryRun()) {
             return CompletableFuture.completedFuture(reply.build());
         }
-        return commands.apply(new ChangePolicy(next), unused -> {
+        return commands.apply(new ChangePolicy(next), _ -> {
             String changes = PolicyValues.changes(
                     reply.getBefore().getSettings(), reply.getVersion().getSettings());
             commands.recordRequest(

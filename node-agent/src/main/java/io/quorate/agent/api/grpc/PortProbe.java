@@ -43,7 +43,7 @@ final class PortProbe {
     private static boolean responds(Socket socket) {
         try {
             socket.getOutputStream().write(RemoteProbe.request());
-            int unused = socket.getInputStream().read();
+            var _ = socket.getInputStream().read();
             return true;
         } catch (SocketTimeoutException silent) {
             return false;

@@ -34,7 +34,7 @@ final class RetainedUses {
                 uses.add("restore --undo");
             } else if (ReturnTarget.ofRedo(history).equals(replacement)) {
                 uses.add("restore --redo");
-            } else if (replacement.get().equals(history.get(history.size() - 1))) {
+            } else if (replacement.get().equals(history.getLast())) {
                 uses.add("upgrade-server --back");
             } else if (!isUpgrade) {
                 uses.add("restore --undo, once the later replacements have been undone");

@@ -101,7 +101,7 @@ final class ServerCalls {
             request.getNodesList()
                     .forEach(
                             node -> RequestChecks.requiredNode(node, views.now().state()));
-            CompletableFuture<Void> unused = operations
+            CompletableFuture<Void> _ = operations
                     .track(OperationKind.ROLLING_RESTART, "rolling restart", requestedBy, caller::sendPhase, entry -> {
                         entry.onCancel(() -> end.complete(ActionResult.failed("cancelled")));
                         entry.phase("restarting " + Wording.list(request.getNodesList()) + " in this order");
@@ -158,7 +158,7 @@ final class ServerCalls {
                 requestedBy);
         // The client follows the clone in the status, so it gets its reply as soon as the clone has begun.
         CompletableFuture<ActionResult<List<PendingRestart>>> begun = new CompletableFuture<>();
-        CompletableFuture<?> unused = submit(
+        CompletableFuture<?> _ = submit(
                         OperationKind.REINIT,
                         ServerRequest.REINIT,
                         options,

@@ -71,7 +71,7 @@ final class SwitchoverCalls implements AutoCloseable {
             commands.requireCoordinator();
             Optional<NodeId> target =
                     RequestChecks.target(request.getTo(), views.now().state());
-            CompletableFuture<Void> unused = recheck.ofStandbys(target)
+            CompletableFuture<Void> _ = recheck.ofStandbys(target)
                     .thenRunAsync(
                             () -> checkedSwitchover(request, caller),
                             Context.current().fixedContextExecutor(thread));
@@ -225,7 +225,7 @@ final class SwitchoverCalls implements AutoCloseable {
                 views::now,
                 nanoTime,
                 timing);
-        CompletableFuture<ClusterState> unused = commands.runAndRecordRejection(
+        CompletableFuture<ClusterState> _ = commands.runAndRecordRejection(
                         rule,
                         switchover.requestedBy(),
                         () -> commands.apply(command(switchover, view.state()), Function.identity()))

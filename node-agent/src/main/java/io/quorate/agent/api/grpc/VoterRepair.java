@@ -27,7 +27,7 @@ record VoterRepair(OperatorCommands commands, RepairVoter command) {
                         .map(caller -> caller.name().equals(request.getNode()))
                         .orElse(true);
         NodeId node = RequestChecks.node("node", request.getNode())
-                .filter(unused -> isItself)
+                .filter(_ -> isItself)
                 .orElseThrow(() -> Refusals.refused("a new Raft identity requires the certificate of the node itself"));
         return new VoterRepair(commands, MemberCodec.fromProto(node, request.getDamaged()));
     }
@@ -67,8 +67,8 @@ record VoterRepair(OperatorCommands commands, RepairVoter command) {
                     new RecordKeptWal(
                             member.id(),
                             isLost || isUndecided,
-                            kept.incompleteTimeline(state).filter(unused -> isLost),
-                            Optional.of(kept.position()).filter(unused -> isUndecided && !isLost)),
+                            kept.incompleteTimeline(state).filter(_ -> isLost),
+                            Optional.of(kept.position()).filter(_ -> isUndecided && !isLost)),
                     next -> JoinReply.getDefaultInstance());
         });
     }

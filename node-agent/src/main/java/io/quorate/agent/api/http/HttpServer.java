@@ -5,8 +5,10 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
 import io.netty.channel.FixedRecvByteBufAllocator;
-import io.netty.channel.nio.NioEventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.quorate.agent.network.rpc.ListenException;
 import io.quorate.agent.os.DaemonThreads;
@@ -34,12 +36,12 @@ public final class HttpServer implements AutoCloseable {
 
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
 
-    private final NioEventLoopGroup thread;
+    private final EventLoopGroup thread;
     private final int port;
     private final Connections connections;
     private final AtomicBoolean isChangeWaiting = new AtomicBoolean();
 
-    private HttpServer(NioEventLoopGroup thread, Channel listener, Connections connections) {
+    private HttpServer(EventLoopGroup thread, Channel listener, Connections connections) {
         this.connections = connections;
         this.thread = thread;
         this.port = ((InetSocketAddress) listener.localAddress()).getPort();
@@ -78,14 +80,15 @@ public final class HttpServer implements AutoCloseable {
     }
 
     static HttpServer start(InetSocketAddress address, String setting, Connections connections) throws ListenException {
-        NioEventLoopGroup thread = new NioEventLoopGroup(1, DaemonThreads.named("http"));
+        EventLoopGroup thread =
+                new MultiThreadIoEventLoopGroup(1, DaemonThreads.named("http"), NioIoHandler.newFactory());
         // The buffers are small and short-lived, and a pooled allocator would reserve megabytes for them.
         ChannelFuture bound = new ServerBootstrap()
                 .group(thread)
                 .channel(NioServerSocketChannel.class)
                 .childHandler(connections)
                 .childOption(ChannelOption.ALLOCATOR, UnpooledByteBufAllocator.DEFAULT)
-                .childOption(ChannelOption.RCVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(READ_BYTES))
+                .childOption(ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(READ_BYTES))
                 .childOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES)
                 .bind(address)
                 .awaitUninterruptibly();
@@ -124,11 +127,11 @@ public final class HttpServer implements AutoCloseable {
     public void close() {
         shutDown(thread);
         // The address is free only after the thread has exited.
-        boolean unused = thread.terminationFuture().awaitUninterruptibly(STOP_TIMEOUT.toMillis());
+        var _ = thread.terminationFuture().awaitUninterruptibly(STOP_TIMEOUT.toMillis());
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // A caller that needs to wait uses the group's termination future.
-    private static void shutDown(NioEventLoopGroup thread) {
+    private static void shutDown(EventLoopGroup thread) {
         thread.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }
 }

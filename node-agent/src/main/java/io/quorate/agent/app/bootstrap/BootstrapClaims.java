@@ -72,7 +72,7 @@ final class BootstrapClaims {
         if (claimant.isEmpty() || claimant.equals(ownId) || !nodes.contains(node)) {
             return;
         }
-        Map<String, Sighting> nodeSightings = sightings.computeIfAbsent(node, unused -> new LinkedHashMap<>());
+        Map<String, Sighting> nodeSightings = sightings.computeIfAbsent(node, _ -> new LinkedHashMap<>());
         nodeSightings.remove(claimant);
         nodeSightings.put(claimant, new Sighting(address, nanoTime.getAsLong()));
         if (nodeSightings.size() > MAX_PER_NODE) {

@@ -83,7 +83,7 @@ final class BootstrapFiles {
 
     /** Adds the checksum to a marker that an older version wrote. */
     void addChecksum(BootstrapRecord bootstrapRecord) throws IOException {
-        boolean unused = writer.writeChanged(marker, text(bootstrapRecord));
+        var _ = writer.writeChanged(marker, text(bootstrapRecord));
     }
 
     /** Durably writes the file with the bootstrap token. */

@@ -27,7 +27,7 @@ final class DuplicateNodes {
     void add(NodeId node, String claimant, String address) {
         if (!claimant.isEmpty()) {
             claimants
-                    .computeIfAbsent(node, unused -> new TreeMap<>())
+                    .computeIfAbsent(node, _ -> new TreeMap<>())
                     .merge(claimant, address, (known, other) -> known.isEmpty() ? other : known);
         }
     }

@@ -154,7 +154,7 @@ public final class JoinOffer {
                 .filter(member -> !member.id().equals(self.id()))
                 .map(member -> Address.parse(member.apiAddress()))
                 .toList();
-        Member unused = new JoinPreparation(config).store(reply, others);
+        var _ = new JoinPreparation(config).store(reply, others);
     }
 
     @Override

@@ -110,7 +110,7 @@ public final class JoinPreparation {
                     .retireAfterMove(marker.get().raftIncarnation());
         }
         check();
-        Member unused = store(reply, members);
+        var _ = store(reply, members);
     }
 
     /**

@@ -75,11 +75,11 @@ public final class RaftRepair {
                         + files.tokenFile();
         try {
             if (files.readToken().isPresent()) {
-                List<Address> unused = files.readMembers();
+                var _ = files.readMembers();
             }
             hint = "Run 'quorate-agent repair-raft', which keeps the database, and start the agent";
             restoreRecord(config);
-            Optional<BootstrapRecord> unused = files.readMarker();
+            var _ = files.readMarker();
             return Optional.empty();
         } catch (DamagedFileException e) {
             return Optional.of(e.getMessage() + ". " + hint);
@@ -233,7 +233,7 @@ public final class RaftRepair {
         try {
             JoinRequest request =
                     request().setKept(AcknowledgementCodec.toProto(kept)).build();
-            var unused = new JoinClient(request, otherMembers(), transport::dial).request();
+            var _ = new JoinClient(request, otherMembers(), transport::dial).request();
         } catch (JoinRefusal refusal) {
             LOG.atWarn().log("could not report this node's commits to the cluster: {}", refusal.getMessage());
         }

@@ -261,7 +261,7 @@ final class ImportCommand implements Callable<Integer> {
         }
         own.keySet().removeAll(Set.of("postgres.adopt", "postgres.data", "postgres.binaries"));
         for (String setting : List.of("postgres.listen", "listen.http")) {
-            own.computeIfPresent(setting, (unused, text) -> {
+            own.computeIfPresent(setting, (_, text) -> {
                 Address old = Address.parse(text);
                 return old.isWildcard() || old.isLoopback()
                         ? text

@@ -24,7 +24,7 @@ record NamedHost(NodeId node, String host) {
                             + NodeId.RULE);
         }
         try {
-            String unused = address(host, API_PORT);
+            var _ = address(host, API_PORT);
             return new NamedHost(new NodeId(name), host);
         } catch (IllegalArgumentException e) {
             throw new ParameterException(command, "'" + text + "': " + e.getMessage(), e);

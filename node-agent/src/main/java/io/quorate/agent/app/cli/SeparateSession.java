@@ -3,7 +3,6 @@ package io.quorate.agent.app.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.agent.os.DaemonThreads;
-import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.os.Programs;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -104,7 +103,7 @@ final class SeparateSession {
     private static void interrupt(Process process) {
         try {
             if (process.isAlive()) {
-                ProgramRun unused = new Programs()
+                var _ = new Programs()
                         .run(
                                 List.of("sh", "-c", "kill -s INT -- -$0; kill $0", Long.toString(process.pid())),
                                 Map.of(),

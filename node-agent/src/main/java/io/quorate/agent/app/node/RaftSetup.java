@@ -28,7 +28,7 @@ public final class RaftSetup {
         List<Member> members =
                 recovery.map(order -> List.copyOf(order.members())).orElseGet(config::members);
         List<RaftVoter> voters = members.stream()
-                .filter(unused -> bootstrap.raftIncarnation() == Member.FIRST_INCARNATION)
+                .filter(_ -> bootstrap.raftIncarnation() == Member.FIRST_INCARNATION)
                 .map(member ->
                         new RaftVoter(member.id(), Member.FIRST_INCARNATION, member.raftAddress(), !member.isVoter()))
                 .toList();

@@ -201,7 +201,7 @@ public record Candidacy(
         return view.fresh(node)
                 .flatMap(status -> status.remarks().slots())
                 .filter(report -> !history.isEmpty()
-                        && report.epoch().equals(history.get(history.size() - 1).epoch()))
+                        && report.epoch().equals(history.getLast().epoch()))
                 .map(report -> report.names(SlotReport.Status.PROTECTED).size())
                 .orElse(0);
     }

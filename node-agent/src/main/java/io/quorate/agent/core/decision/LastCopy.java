@@ -30,7 +30,7 @@ public final class LastCopy {
     /** Returns this node's record if the cluster's history lacks it, and the loss has not been accepted. */
     public static Optional<AcknowledgedWal> kept(NodeView view) {
         return acknowledged(view)
-                .filter(unused -> view.isCaughtUp() && !isLastPrimaryByForce(view))
+                .filter(_ -> view.isCaughtUp() && !isLastPrimaryByForce(view))
                 .filter(own -> isMissingFromCluster(own, view));
     }
 

@@ -59,8 +59,7 @@ public final class MissingVolumes {
      */
     private static Optional<NodeStatus> currentReport(ClusterView view, NodeId node) {
         List<Promotion> history = view.state().history();
-        boolean isLastPrimary =
-                !history.isEmpty() && history.get(history.size() - 1).holder().equals(node);
+        boolean isLastPrimary = !history.isEmpty() && history.getLast().holder().equals(node);
         return isLastPrimary ? view.seen(node).map(SeenStatus::status) : view.fresh(node);
     }
 

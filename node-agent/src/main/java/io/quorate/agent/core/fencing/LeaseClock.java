@@ -112,8 +112,8 @@ public final class LeaseClock {
     public Optional<Duration> applied(SentAt sentAt, Duration duration, Duration margin) {
         Duration until = sentAt.deadline(duration, margin);
         Tenure now = current.updateAndGet(
-                held -> held != null && held.identity == sentAt.tenure() ? held.extendedTo(until) : held);
-        boolean isSameTenure = now != null && now.identity == sentAt.tenure();
+                held -> held != null && held.identity.equals(sentAt.tenure()) ? held.extendedTo(until) : held);
+        boolean isSameTenure = now != null && now.identity.equals(sentAt.tenure());
         return isSameTenure ? Optional.ofNullable(now.writeUntil) : Optional.empty();
     }
 
@@ -123,7 +123,7 @@ public final class LeaseClock {
      * or not the response arrives.
      */
     public void bound(SentAt sentAt, Duration duration, Duration margin) {
-        Optional<Duration> unused = applied(sentAt, duration, margin);
+        var _ = applied(sentAt, duration, margin);
     }
 
     /**
@@ -132,7 +132,7 @@ public final class LeaseClock {
      */
     public boolean belongsToCurrentLease(SentAt sentAt) {
         Tenure held = current.get();
-        return held != null && held.identity == sentAt.tenure();
+        return held != null && held.identity.equals(sentAt.tenure());
     }
 
     /** Returns true if this node may accept writes now. */

@@ -144,7 +144,7 @@ public final class LeaseMargin {
                 known.worst(),
                 known.runs().size(),
                 LeaseArithmetic.minimumDuration(margin, settings.renewalInterval()),
-                trips.isEmpty() ? Optional.empty() : Optional.of(trips.get(trips.size() - 1)),
+                trips.isEmpty() ? Optional.empty() : Optional.of(trips.getLast()),
                 trips.stream().max(Duration::compareTo),
                 (int) Math.round(LeaseArithmetic.DRIFT_BOUND * MILLION),
                 notElectableReason(settings),

@@ -66,7 +66,7 @@ public final class ProcessGuard implements LeaseGuard {
 
     /** Starts the guard if it is dead and an earlier agent has left a deadline. A deadline that has passed kills the server. */
     public void resumeDeadline() {
-        boolean unused = attempted(() -> guard.isArmedUntil().isPresent() && guard.ensureRunning());
+        boolean _ = attempted(() -> guard.isArmedUntil().isPresent() && guard.ensureRunning());
     }
 
     @Override
@@ -83,7 +83,7 @@ public final class ProcessGuard implements LeaseGuard {
     }
 
     private void restartMissingGuard() {
-        boolean unused = attempted(() -> {
+        boolean _ = attempted(() -> {
             if (guard.restartMissing()) {
                 LOG.atWarn().log("restarted a guard process: one of the two was missing");
             }
@@ -109,7 +109,7 @@ public final class ProcessGuard implements LeaseGuard {
 
     @Override
     public void dismiss() {
-        boolean unused = attempted(() -> {
+        boolean _ = attempted(() -> {
             guard.dismiss();
             return true;
         });

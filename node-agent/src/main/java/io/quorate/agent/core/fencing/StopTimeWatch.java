@@ -72,7 +72,7 @@ public final class StopTimeWatch implements AutoCloseable {
 
     /** Waits until the first measurement has finished, successfully or not, or until the timeout expires. */
     public void awaitFirst(Duration timeout) throws InterruptedException {
-        boolean unused = first.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        var _ = first.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** Stops measuring. Does not wait for a measurement in progress, which finishes on its own. */

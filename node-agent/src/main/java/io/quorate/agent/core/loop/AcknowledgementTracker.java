@@ -85,10 +85,7 @@ final class AcknowledgementTracker {
             sampled = Optional.of(promotion);
             recordEnds.clear();
         }
-        replication
-                .recordEnd()
-                .filter(unused -> recordEnds.size() < MAX_RECORD_ENDS)
-                .ifPresent(recordEnds::add);
+        replication.recordEnd().filter(_ -> recordEnds.size() < MAX_RECORD_ENDS).ifPresent(recordEnds::add);
         SyncSet configured = replication.configured().get();
         Lsn flushed = view.server().position().orElseThrow().lsn();
         Optional<Lsn> confirmed = Stream.concat(

@@ -225,7 +225,7 @@ final class HandOverOperation {
         // One failed probe proves nothing, and the voters discard their successful probes when a switchover begins.
         describe("switchover: waiting for the probes of the port of " + switchover.to());
         BooleanSupplier isWanted = () -> isInTime.getAsBoolean() && isStillPending() && isTargetStreaming();
-        boolean unused = parts.threads().await(() -> !isWanted.getAsBoolean(), POLL_INTERVAL, PROBE_TIME);
+        boolean _ = parts.threads().await(() -> !isWanted.getAsBoolean(), POLL_INTERVAL, PROBE_TIME);
         return PortProblems.ofTarget(cluster(), switchover.to()).map(reason -> cancel(reason, false));
     }
 
@@ -326,7 +326,7 @@ final class HandOverOperation {
         if (stop instanceof ActionResult.Failed<WalPosition> failed) {
             noticeKill();
             // Clients are already disconnected. The sooner the server is killed, the sooner it can restart for them.
-            boolean unused = parts.server().kill(STOP_TIMEOUT);
+            var _ = parts.server().kill(STOP_TIMEOUT);
             stopped.run();
             return cancel(failed.reason(), true);
         }
@@ -343,12 +343,12 @@ final class HandOverOperation {
         describe("switchover: releasing the lease");
         Outcome released = release(end);
         describe("switchover: stopping the remaining PostgreSQL processes");
-        ActionResult<WalPosition> unused = parts.server().stopFast(STOP_TIMEOUT);
+        var _ = parts.server().stopFast(STOP_TIMEOUT);
         return ActionResult.done(released);
     }
 
     private ActionResult<Outcome> cancelAfterShutdown(String reason) {
-        ActionResult<WalPosition> unused = parts.server().stopFast(STOP_TIMEOUT);
+        var _ = parts.server().stopFast(STOP_TIMEOUT);
         return cancel(reason, true);
     }
 

@@ -49,7 +49,7 @@ final class KeptWalRecorder {
                 && !command.appliedTo(known).equals(known)
                 && (!sinceProposed.isRunning() || sinceProposed.elapsed().compareTo(RETRY) > 0)) {
             sinceProposed.restart();
-            var unused = proposals.propose(command, RETRY);
+            var _ = proposals.propose(command, RETRY);
         }
     }
 }

@@ -13,6 +13,6 @@ interface LoopExecutor {
      * exceptionally.
      */
     default <T> void onCompletion(CompletableFuture<T> future, Consumer<T> onLoop) {
-        var unused = future.thenAccept(value -> post(() -> onLoop.accept(value)));
+        var _ = future.thenAccept(value -> post(() -> onLoop.accept(value)));
     }
 }

@@ -402,14 +402,11 @@ final class NodeActions {
             sync.invalidate();
             return;
         }
-        if (done.value() instanceof SyncOperation.Outcome.Applied applied) {
-            sync.applied(applied.set(), applied.from(), before.others());
-        } else if (done.value() instanceof SyncOperation.Outcome.Unknown notKnown) {
-            sync.markUnsettled(notKnown.command());
-        } else if (done.value() instanceof SyncOperation.Outcome.Settled) {
-            sync.settled();
-        } else {
-            sync.refused();
+        switch (done.value()) {
+            case SyncOperation.Outcome.Applied applied -> sync.applied(applied.set(), applied.from(), before.others());
+            case SyncOperation.Outcome.Unknown notKnown -> sync.markUnsettled(notKnown.command());
+            case SyncOperation.Outcome.Settled _ -> sync.settled();
+            default -> sync.refused();
         }
     }
 

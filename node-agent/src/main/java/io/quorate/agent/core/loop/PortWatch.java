@@ -164,7 +164,7 @@ final class PortWatch implements AutoCloseable {
             if (port.beginIfDue(isUrgent ? URGENT_INTERVAL : usual)) {
                 Upstream server = Upstream.of(
                         node, others.state(), others.statuses(), others.state().lastEpoch());
-                threads.computeIfAbsent(node, unused -> parts.threads().single("port-probe"))
+                threads.computeIfAbsent(node, _ -> parts.threads().single("port-probe"))
                         .execute(() -> {
                             PortProber.Result result =
                                     parts.server().portProber().orElseThrow().probe(server, PortHistory.TIMEOUT);

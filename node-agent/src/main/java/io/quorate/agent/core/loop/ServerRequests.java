@@ -113,7 +113,7 @@ final class ServerRequests {
     void submit(Reinit request) {
         boolean isFree = pendingResult.isEmpty();
         CompletableFuture<ActionResult<List<PendingRestart>>> begun = new CompletableFuture<>();
-        CompletableFuture<Void> unused = begun.thenAccept(result -> {
+        CompletableFuture<Void> _ = begun.thenAccept(result -> {
             if (result instanceof ActionResult.Failed) {
                 request.end().complete(result);
             }
@@ -226,7 +226,7 @@ final class ServerRequests {
         Optional<Rebuilder> rebuilder = server.rebuilder();
         if (memory.view().request() != ServerRequest.REINIT) {
             Runnable begins = () -> {
-                boolean unused = mayBegin.getAsBoolean();
+                var _ = mayBegin.getAsBoolean();
             };
             return () -> rebuilder.isPresent()
                     ? rebuilder.get().rebuild(cluster, Optional.empty(), limit, begins)
@@ -240,7 +240,7 @@ final class ServerRequests {
         cloning = registered;
         Runnable begins = () -> {
             if (mayBegin.getAsBoolean() && registered.map(Reinit::commit).orElse(true)) {
-                boolean unused = isResponsive || server.kill(KILL_TIMEOUT);
+                var _ = isResponsive || server.kill(KILL_TIMEOUT);
                 wake.post(() -> begun(ActionResult.done()));
             }
         };

@@ -135,7 +135,7 @@ final class StopActions {
         return runner.run(OperationCode.STOP.operation(), false, stop::run, result -> {
             if (result instanceof ActionResult.Done<Void>) {
                 parts.clock().end();
-                boolean unused = parts.guard().markNoLease();
+                var _ = parts.guard().markNoLease();
                 complete(stopRequest);
             }
         });
@@ -148,7 +148,7 @@ final class StopActions {
         return runner.run(OperationCode.DETACH.operation(), false, () -> detach.run(release), result -> {
             if (result instanceof ActionResult.Done<Boolean> done && done.value()) {
                 parts.clock().end();
-                boolean unused = parts.guard().markNoLease();
+                var _ = parts.guard().markNoLease();
             }
         });
     }

@@ -287,7 +287,7 @@ final class StopOperation {
             phase.accept(OperationCode.STOP.named("stopping the node: checkpoint"));
             // A failed checkpoint only makes the shutdown take longer. The shutdown is still clean.
             StopLimit limit = request.limits().checkpoint();
-            ActionResult<Void> unused = parts.server().checkpoint(limit.time(), limit.start(parts.nanoTime()));
+            var _ = parts.server().checkpoint(limit.time(), limit.start(parts.nanoTime()));
             // After an interrupt the shutdown would fail immediately, and a server whose shutdown fails is killed.
             if (pausePoolsForDemotion() && Thread.currentThread().isInterrupted()) {
                 return ActionResult.failed("the agent is shutting down");
@@ -301,7 +301,7 @@ final class StopOperation {
             return isDown ? ActionResult.done() : kill(failed.reason());
         }
         // Standbys keep receiving the remaining WAL until this returns. They stop receiving when the lease is released.
-        ActionResult<WalPosition> unused = parts.server().stopFast(KILL_TIMEOUT);
+        var _ = parts.server().stopFast(KILL_TIMEOUT);
         if (!isDown()) {
             return kill("some processes are still running");
         }

@@ -104,7 +104,7 @@ public final class LatencyMeter {
         if (means.length == 0) {
             return Optional.empty();
         }
-        int latest = excess(all.get(all.size() - 1));
+        int latest = excess(all.getLast());
         return Optional.of(new Latency(
                 means.length < PERIODS - 1 ? 0 : means[means.length - (PERIODS - 1)],
                 means[means.length / 2],

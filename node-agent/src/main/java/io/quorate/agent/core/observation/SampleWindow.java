@@ -39,8 +39,7 @@ final class SampleWindow<T> {
             return Optional.empty();
         }
         if (!samples.isEmpty()
-                && !continues.test(
-                        reading.get(), samples.get(samples.size() - 1).value())) {
+                && !continues.test(reading.get(), samples.getLast().value())) {
             samples.clear();
         }
         samples.add(new Sample<>(nanos, reading.get()));

@@ -59,7 +59,7 @@ public final class WalRateMeter {
     }
 
     private Sample last() {
-        return samples.get(samples.size() - 1);
+        return samples.getLast();
     }
 
     private static long perSecond(long bytes, long nanos) {

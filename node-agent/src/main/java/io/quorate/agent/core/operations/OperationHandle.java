@@ -87,7 +87,7 @@ public final class OperationHandle {
             return isCancelled() ? ActionResult.failedBeforeStart(cancellation.orElseThrow()) : work.get();
         } finally {
             onCancel(() -> {});
-            boolean unused = isCancelled() && Thread.interrupted();
+            var _ = isCancelled() && Thread.interrupted();
         }
     }
 

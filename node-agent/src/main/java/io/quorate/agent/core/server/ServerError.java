@@ -111,14 +111,13 @@ public final class ServerError {
                     found.add(text.startsWith("configuration file ") && !before.isEmpty() ? before : text);
                 }
             } else if (parts.group(1).equals("DETAIL") && isOpen) {
-                found.set(found.size() - 1, found.get(found.size() - 1) + ": " + text);
+                found.set(found.size() - 1, found.getLast() + ": " + text);
             }
             before = parts.group(1).equals("LOG") ? text : "";
         }
         return found.isEmpty()
                 ? Optional.empty()
-                : Optional.of(oneLine(
-                        UNFINISHED_FILE.matcher(found.get(found.size() - 1)).replaceAll("xlogtemp")));
+                : Optional.of(oneLine(UNFINISHED_FILE.matcher(found.getLast()).replaceAll("xlogtemp")));
     }
 
     /**

@@ -234,7 +234,7 @@ public record AdoptedSettings(
                 boolean isFirst = !skipped.containsKey(name);
                 // The entry starts with the name already.
                 skip(name, refusal.get().text().replaceFirst("^" + Pattern.quote(name + " "), ""));
-                SettingsRules.replacementValue(name).filter(unused -> isFirst).ifPresent(enough -> {
+                SettingsRules.replacementValue(name).filter(_ -> isFirst).ifPresent(enough -> {
                     parameters.put(name, enough);
                     sources.put(name, "replaces a value that is not allowed on any node");
                 });

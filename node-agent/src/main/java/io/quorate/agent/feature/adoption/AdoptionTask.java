@@ -160,7 +160,7 @@ public final class AdoptionTask implements AutoCloseable {
                         + settings.hbaLines().size() + " pg_hba.conf rules";
         pendingNote = Optional.of(Note.of(state.lastEpoch(), EventCode.SETTINGS_ADOPTED, what, found.skipped()));
         needingAction = found.needingAction();
-        boolean unused = tryRecord(state, settings);
+        var _ = tryRecord(state, settings);
     }
 
     /**

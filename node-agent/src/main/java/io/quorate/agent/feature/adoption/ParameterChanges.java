@@ -134,6 +134,6 @@ final class ParameterChanges {
                 .output("postgres", arguments, deadline)
                 .lines()
                 .toList();
-        return lines.isEmpty() ? "" : lines.get(lines.size() - 1).strip();
+        return lines.isEmpty() ? "" : lines.getLast().strip();
     }
 }

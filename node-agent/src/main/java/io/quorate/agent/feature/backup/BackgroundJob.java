@@ -127,7 +127,7 @@ final class BackgroundJob implements AutoCloseable {
                 || !operations.refusals(kind).isEmpty()) {
             return false;
         }
-        CompletableFuture<ActionResult<String>> unused = submit("scheduled " + kind.id(), "", work, text -> {});
+        CompletableFuture<ActionResult<String>> _ = submit("scheduled " + kind.id(), "", work, text -> {});
         return true;
     }
 

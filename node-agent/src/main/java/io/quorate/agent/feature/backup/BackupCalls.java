@@ -98,7 +98,7 @@ public final class BackupCalls {
             if (!request.getProve() && !views.now().primary().equals(Optional.of(self))) {
                 throw Refusals.refused(self + " is not the primary: backups are taken only on the primary");
             }
-            CompletableFuture<Void> unused = start(request, type, name, caller::sendPhase)
+            CompletableFuture<Void> _ = start(request, type, name, caller::sendPhase)
                     .thenAccept(result -> {
                         if (result instanceof ActionResult.Done<String> done) {
                             caller.sendPhase(done.value());

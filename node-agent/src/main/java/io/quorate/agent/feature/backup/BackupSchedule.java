@@ -135,7 +135,7 @@ public final class BackupSchedule implements AutoCloseable {
             LOG.atWarn().setCause(e).log("could not remove old listings of the backup repository");
         }
         if (server.hasLeftoverVerification()) {
-            boolean unused = verifications.offer(phases -> {
+            boolean _ = verifications.offer(phases -> {
                 server.cleanUpVerification();
                 return Optional.of("cleaned up after an unfinished backup verification");
             });
@@ -284,7 +284,7 @@ public final class BackupSchedule implements AutoCloseable {
                 plan -> backups.submit(
                         "creation of the backup stanza",
                         requestedBy,
-                        unused -> {
+                        _ -> {
                             String done = server.createStanza(plan, STALL_TIMEOUT);
                             first.inspectSoon();
                             second.inspectSoon();

@@ -54,12 +54,12 @@ final class DumpSchedule implements AutoCloseable {
             watchedSince = watchedSince.or(() -> Optional.of(now));
         }
         if (isPrimary && plan.get().isDue(last, now, ZoneId.systemDefault())) {
-            boolean unused = dumps.offer(dumpWork(plan.get()));
+            var _ = dumps.offer(dumpWork(plan.get()));
         } else if (System.nanoTime() - nextDirectoryCheckNanos >= 0 && !server.remembersDumpDirectory(plan.get())) {
             // A standby must record the dump directory before its promotion, so that it can later detect that the
             // directory is not mounted.
             nextDirectoryCheckNanos = System.nanoTime() + DIRECTORY_CHECK_INTERVAL.toNanos();
-            boolean unused = dumps.offer(phases -> {
+            boolean _ = dumps.offer(phases -> {
                 server.rememberDumpDirectory(plan.get());
                 return Optional.empty();
             });

@@ -38,7 +38,7 @@ record RepositoryFindings(Map<BackupAlarm, String> alarms, List<Remark> notes) {
         health.damage().ifPresent(damage -> alarms.put(BackupAlarm.BACKUP_DAMAGED, damage));
         boolean isNewestIncomplete = !all.isEmpty()
                 && health.damage().isPresent()
-                && health.incomplete().contains(all.get(all.size() - 1).label());
+                && health.incomplete().contains(all.getLast().label());
         if (!health.incomplete().isEmpty() && !isNewestIncomplete) {
             NameList labels = new NameList(MAX_BACKUPS_NAMED);
             health.incomplete().forEach(labels::add);

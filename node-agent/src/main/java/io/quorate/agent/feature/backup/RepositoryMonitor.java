@@ -123,7 +123,7 @@ final class RepositoryMonitor implements AutoCloseable {
             inspectSoon();
         }
         if (System.nanoTime() - dueNanos >= 0) {
-            boolean unused = inspections.offer(inspection(assignment, wanted.get(), primary));
+            var _ = inspections.offer(inspection(assignment, wanted.get(), primary));
         }
     }
 

@@ -256,11 +256,11 @@ final class RepositorySchedule implements AutoCloseable {
 
     CompletableFuture<ActionResult<KnownBackups>> requestListing(BackupPlan plan) {
         return queuedListings.computeIfAbsent(
-                plan.locationOptions(), unused -> CompletableFuture.supplyAsync(() -> list(plan), asker));
+                plan.locationOptions(), _ -> CompletableFuture.supplyAsync(() -> list(plan), asker));
     }
 
     private ActionResult<KnownBackups> list(BackupPlan plan) {
-        CompletableFuture<ActionResult<KnownBackups>> unused = queuedListings.remove(plan.locationOptions());
+        var _ = queuedListings.remove(plan.locationOptions());
         try {
             return ActionResult.done(server.list(plan, QUESTION));
         } catch (IOException e) {

@@ -50,7 +50,7 @@ record RepositorySnapshot(BackupPlan plan, List<StoredBackup> present, Optional<
                 .ifPresent(type -> found.put(
                         BackupAlarm.BACKUP_OVERDUE,
                         "the scheduled " + type + " backup is missing; the newest backup ended at "
-                                + present.get(present.size() - 1).end()));
+                                + present.getLast().end()));
         if (plan.isVerificationDue(
                 verifiedAt.or(() -> Optional.of(present.get(0).end())), now.minus(VERIFICATION_GRACE), zone)) {
             found.put(

@@ -253,7 +253,7 @@ public final class ServerBackups {
      */
     public void inspect(BackupPlan plan, Set<Long> earlier, Consumer<RepositoryHealth> result, Duration limit)
             throws IOException, InterruptedException {
-        RepositoryInspection.Result unused =
+        RepositoryInspection.Result _ =
                 withRepository(plan, limit, deadline -> inspect(plan, earlier, result, deadline));
     }
 
@@ -338,7 +338,7 @@ public final class ServerBackups {
             }
             tool.expire(after.info(), deadline);
             if (!tool.info(deadline).labels().equals(after.info().labels())) {
-                RepositoryInspection.Result unused = inspect(plan, earlier, watcher::inspected, deadline);
+                RepositoryInspection.Result _ = inspect(plan, earlier, watcher::inspected, deadline);
             }
             return Optional.of(done);
         });

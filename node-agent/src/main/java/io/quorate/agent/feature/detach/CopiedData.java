@@ -162,6 +162,6 @@ public final class CopiedData {
                 "for point-in-time recovery, or recovery to the latest state, set restore_command, the recovery target, archive_mode = off and"
                         + " hot_standby = off in the copy's postgresql.conf, and create "
                         + copy.resolve("recovery.signal") + " before starting it");
-        return done;
+        return List.copyOf(done);
     }
 }

@@ -183,7 +183,7 @@ public final class DataDetach {
             return done;
         }
         requireCompleteData();
-        List<Long> unused = context.programs().killLeftOver();
+        var _ = context.programs().killLeftOver();
         ControlData control = context.programs().controlData(context.files().data(), deadline);
         if (context.processes().all().isEmpty()) {
             dropSlots(done);
@@ -231,7 +231,7 @@ public final class DataDetach {
     private void recordDetach(ControlData control) throws OperationFailed {
         try {
             if (context.fence().isMarked()) {
-                Optional<String> unused = context.incarnation().read();
+                var _ = context.incarnation().read();
                 record.write(control);
             } else {
                 // A server may have been started on the data while the fence was missing.

@@ -70,7 +70,7 @@ record NextSteps(ServerContext context, OwnConfiguration own, ParameterValues va
                 .commandLine()
                 .ifPresent(before -> commands.add("# or use the service that started it before, as: "
                         + SecretMask.text(before).replaceAll("\\s+", " ")));
-        return commands;
+        return List.copyOf(commands);
     }
 
     /** Returns pg_ctl's options for the directories. pg_hba.conf is expected in the one that -D names. */

@@ -101,7 +101,7 @@ public final class HealthMonitor implements AutoCloseable {
     /** Stops the monitor without waiting. A running probe ends at its own timeout. */
     @Override
     public void close() {
-        boolean unused = task.execute(() -> server.ifPresent(ServerHealth::close));
+        boolean _ = task.execute(() -> server.ifPresent(ServerHealth::close));
         task.stopAfterCurrentRun();
         raftDisk.close();
         walDisk.ifPresent(FlushProbe::close);

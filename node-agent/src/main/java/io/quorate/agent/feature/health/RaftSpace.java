@@ -76,7 +76,7 @@ public final class RaftSpace implements AutoCloseable {
         }
         Path home = state;
         if (!isOneVolume(raft, state)) {
-            DiskReserve.State unused = DiskReserve.forStateFiles(state).release();
+            var _ = DiskReserve.forStateFiles(state).release();
             try (Stream<Path> groups = Files.list(raft)) {
                 home = groups.filter(group -> Files.exists(group.resolve(DiskReserve.FILE)))
                         .findFirst()

@@ -45,7 +45,7 @@ public final class RecoveryFiles {
     public Optional<String> damage() {
         String hint = orderRepair();
         try {
-            Optional<RecoveryOrder> unused = readOrder();
+            var _ = readOrder();
             hint = "Write the number of the cluster's last quorum recovery, which the second line of recovery-order"
                     + " shows on a running member: rm " + leftBehind + " && echo NUMBER > " + leftBehind;
             int unusedNumber = readLeftBehindBy();
@@ -69,7 +69,7 @@ public final class RecoveryFiles {
 
     /** Keeps a copy of the order whose Raft group has started, because there may be no other member to copy it from. */
     public void keepApplied(RecoveryOrder started) throws IOException {
-        boolean unused = writer.writeChanged(applied, started.text());
+        var _ = writer.writeChanged(applied, started.text());
     }
 
     Path orderFile() {

@@ -58,7 +58,7 @@ final class LateSync {
 
     private void sync() throws IOException, InterruptedException {
         try {
-            String unused = context.programs()
+            var _ = context.programs()
                     .output(
                             "initdb",
                             List.of("--sync-only", "-D", context.files().data().toString()),

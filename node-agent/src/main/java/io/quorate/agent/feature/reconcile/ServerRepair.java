@@ -185,7 +185,7 @@ public final class ServerRepair {
         if (nextProgramCheck.hasPassed() || programs.hasFailed() || !installed.equals(checkedPrograms)) {
             checkedPrograms = installed;
             nextProgramCheck = Deadline.in(PROGRAM_CHECK_INTERVAL);
-            Optional<String> unused = programs.run();
+            var _ = programs.run();
         }
     }
 
@@ -199,7 +199,7 @@ public final class ServerRepair {
 
     private static void warmUp(ServerSession session) throws SQLException {
         for (int i = 0; i < PREPARE_THRESHOLD; i++) {
-            SessionObservation unused = SessionObservation.of(session);
+            var _ = SessionObservation.of(session);
         }
         session.rows("SELECT count(*) FROM pg_file_settings");
         HbaError.all(session);

@@ -29,7 +29,7 @@ public final class PoolService extends PoolServiceGrpc.PoolServiceImplBase {
 
             @Override
             public void onError(Throwable gone) {
-                boolean unused = pools.leave(follower);
+                var _ = pools.leave(follower);
             }
 
             @Override

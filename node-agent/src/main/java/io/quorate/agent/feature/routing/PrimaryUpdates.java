@@ -32,8 +32,7 @@ final class PrimaryUpdates {
                 .setFollowing(state.isFollowing())
                 .setSystemIdentifier(state.systemIdentifier().orElse(0L));
         if (state.isFollowing() && !state.history().isEmpty()) {
-            update.setDemotedTimeline(
-                    state.history().get(state.history().size() - 1).timeline().number());
+            update.setDemotedTimeline(state.history().getLast().timeline().number());
         }
         state.members().values().stream()
                 .filter(Member::isData)

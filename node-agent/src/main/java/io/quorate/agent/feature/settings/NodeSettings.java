@@ -274,7 +274,7 @@ public final class NodeSettings {
         // The data directory may have been moved or replaced while the server was running.
         if (!isDataForeign.getAsBoolean()
                 && DataDirectoryProbe.majorVersion(context.files().data()).isPresent()) {
-            boolean unused = context.writer()
+            var _ = context.writer()
                     .writeChanged(context.files().settingsCopy(), SettingsCopy.text(version.settings()));
         }
         new PendingRestarts(context.programs(), context.files()).report(session, context.problems(), deadline);

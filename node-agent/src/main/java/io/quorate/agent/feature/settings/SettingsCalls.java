@@ -110,7 +110,7 @@ public final class SettingsCalls {
                     .build();
             return request.getDryRun()
                     ? CompletableFuture.completedFuture(reply)
-                    : commands.apply(new ChangeSettings(next), unused -> reply);
+                    : commands.apply(new ChangeSettings(next), _ -> reply);
         });
     }
 
@@ -169,7 +169,7 @@ public final class SettingsCalls {
                         synchronized (problems) {
                             if (failure == null) {
                                 reply.getProblemsList()
-                                        .forEach(problem -> problems.computeIfAbsent(problem, unused -> new TreeSet<>())
+                                        .forEach(problem -> problems.computeIfAbsent(problem, _ -> new TreeSet<>())
                                                 .add(server));
                             } else {
                                 notes.add(server
@@ -180,7 +180,7 @@ public final class SettingsCalls {
                     }));
         }
         return CompletableFuture.allOf(answers.toArray(new CompletableFuture<?>[0]))
-                .thenApply(unused -> {
+                .thenApply(_ -> {
                     refuse(problems.entrySet().stream()
                             .map(each -> each.getKey() + " (reported by " + Wording.list(each.getValue()) + ")")
                             .toList());

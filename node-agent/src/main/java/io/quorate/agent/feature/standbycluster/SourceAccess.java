@@ -99,7 +99,7 @@ final class SourceAccess {
         try (ServerSession own = context.sessions().open(Deadline.in(SourceCheck.TIMEOUT))) {
             context.userFiles().createIfMissing();
             if (isReloadDue) {
-                boolean unused = context.live().refreshAdmission();
+                var _ = context.live().refreshAdmission();
                 own.execute("SELECT pg_reload_conf()");
                 isReloadDue = false;
             }

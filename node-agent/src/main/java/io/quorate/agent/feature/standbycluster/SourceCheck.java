@@ -277,7 +277,7 @@ public final class SourceCheck {
     }
 
     private void need(String host, String action) {
-        needs.computeIfAbsent(action, unused -> new ArrayList<>()).add(host);
+        needs.computeIfAbsent(action, _ -> new ArrayList<>()).add(host);
     }
 
     static List<String> column(ServerSession session, String query) throws SQLException {

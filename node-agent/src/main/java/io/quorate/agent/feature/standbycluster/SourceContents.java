@@ -119,7 +119,7 @@ final class SourceContents {
     /** Finds the files and settings that would make the clone, or its first start, fail. */
     private void checkCopiedFiles(ServerSession server) throws SQLException, IOException, InterruptedException {
         try {
-            String unused = server.text(OPEN_FILES);
+            var _ = server.text(OPEN_FILES);
         } catch (SQLException e) {
             refusals.accept(
                     "the source cannot read its whole data directory, so a clone would fail: " + FailureText.of(e));
@@ -163,7 +163,7 @@ final class SourceContents {
     private void checkLocale(String locale, Optional<String> version) throws IOException, InterruptedException {
         AtomicBoolean isInstalled = new AtomicBoolean();
         String wanted = locale.replace("-", "");
-        String unused = output(
+        String _ = output(
                 line -> isInstalled.compareAndSet(false, line.replace("-", "").equalsIgnoreCase(wanted)),
                 "locale",
                 "-a");

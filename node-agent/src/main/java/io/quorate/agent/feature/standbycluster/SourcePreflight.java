@@ -68,7 +68,7 @@ public final class SourcePreflight {
                         .orElse(SourceSuperusers.DEFAULT))
                 .map(refusal -> refusal + (node.postgres().isEmpty() ? "; run 'init' on a data node" : ""))
                 .ifPresent(refusals::add);
-        return refusals;
+        return List.copyOf(refusals);
     }
 
     /** Returns the source's superuser if it has none of the configured name. {@link #refusals} reports a source that does not answer. */

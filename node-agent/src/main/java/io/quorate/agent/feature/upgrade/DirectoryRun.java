@@ -64,7 +64,7 @@ final class DirectoryRun extends ReplacementRun {
         }
         if (!isDryRun) {
             phases.accept("making " + directory + " a new database system");
-            long unused = new SuppliedData(context, directory).makeNew(deadline);
+            var _ = new SuppliedData(context, directory).makeNew(deadline);
         }
         return findings;
     }

@@ -67,8 +67,7 @@ final class EmptySystem {
             arguments.add("--allow-group-access");
         }
         layout.wal().ifPresent(wal -> arguments.add("--waldir=" + wal));
-        String unused =
-                context.programs().forMajorVersion(majorVersion, deadline).output("initdb", arguments, deadline);
+        var _ = context.programs().forMajorVersion(majorVersion, deadline).output("initdb", arguments, deadline);
         // If the current data has no postgresql.conf, as on Debian, a new node takes its settings from this one.
         new CollectorLog(context).disableAfterInitdb(directory);
     }

@@ -61,7 +61,7 @@ final class PgUpgradeErrors {
                 errors.add(log.getFileName() + " ends with: " + tail(log));
             }
         }
-        return errors;
+        return List.copyOf(errors);
     }
 
     /**
@@ -104,6 +104,6 @@ final class PgUpgradeErrors {
                 }
             }
         }
-        return found;
+        return List.copyOf(found);
     }
 }

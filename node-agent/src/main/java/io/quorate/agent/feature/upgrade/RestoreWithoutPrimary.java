@@ -149,7 +149,7 @@ public final class RestoreWithoutPrimary implements AutoCloseable {
                     new AtomicReference<>(ActionResult.failed("the agent could not begin the restore within "
                             + WAIT_LIMIT.toSeconds() + " s: see 'clusterctl status' for what this node is doing"));
             CompletableFuture<Void> ran = new CompletableFuture<>();
-            boolean unused = await(() -> {
+            boolean _ = await(() -> {
                 runYielding(request, () -> {
                     ran.complete(null);
                     result.set(replace(request, done.value()));
@@ -226,7 +226,7 @@ public final class RestoreWithoutPrimary implements AutoCloseable {
         AtomicReference<Optional<String>> failure =
                 new AtomicReference<>(Optional.of("another node has held the lease for " + WAIT_LIMIT.toSeconds()
                         + " s, and may be about to become primary"));
-        boolean unused = await(() -> {
+        boolean _ = await(() -> {
             ClusterState state = log.applied().state();
             Optional<String> cause = overtaken(request.checked(), state).or(request.entry()::cancellation);
             if (cause.isPresent()) {

@@ -22,7 +22,7 @@ public final class ReturnTarget {
         if (history.isEmpty()) {
             return Optional.empty();
         }
-        long present = history.get(history.size() - 1).after();
+        long present = history.getLast().after();
         return history.stream()
                 .filter(each -> each.before() == present || each.after() == present)
                 .findFirst()
@@ -41,7 +41,7 @@ public final class ReturnTarget {
             boolean isUndo = ofUndo(history.subList(0, i))
                     .filter(target -> target.before() == step.after())
                     .isPresent();
-            if (isUndo && step.after() == history.get(history.size() - 1).after()) {
+            if (isUndo && step.after() == history.getLast().after()) {
                 return step.majorVersion() < history.get(i - 1).majorVersion()
                         ? Optional.empty()
                         : lastRetention(history, step.before());

@@ -33,7 +33,7 @@ final class StagedAnalyze {
                 "--username=" + context.sessions().loginRole()));
         try (Problems.ProgressNote note = context.problems().progressOf("ANALYZE")) {
             Progress shown = note.showing(Optional::empty, () -> "rebuilding the planner statistics");
-            String unused = context.programs().output("vacuumdb", arguments, deadline.extendedBy(shown));
+            var _ = context.programs().output("vacuumdb", arguments, deadline.extendedBy(shown));
         }
     }
 }

@@ -88,7 +88,7 @@ public final class UpgradeCalls {
                 // The client prints only the phases before it asks for the confirmation of a restore.
                 warnings.forEach(warning -> caller.sendPhase("warning: " + warning));
             }
-            CompletableFuture<Void> unused = (request.getWithoutPrimary()
+            CompletableFuture<Void> _ = (request.getWithoutPrimary()
                             ? withoutPrimary.map(restore ->
                                     restore.run(order, view.state(), request.getDryRun(), name, caller::sendPhase))
                             : upgrade.map(server -> server.run(order, request.getDryRun(), name, caller::sendPhase)))

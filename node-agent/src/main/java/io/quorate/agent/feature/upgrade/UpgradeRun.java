@@ -138,7 +138,7 @@ public final class UpgradeRun extends ReplacementRun {
             }
         } finally {
             try {
-                List<Long> unused = context.programs().killLeftOver();
+                var _ = context.programs().killLeftOver();
             } finally {
                 fence.restore();
             }

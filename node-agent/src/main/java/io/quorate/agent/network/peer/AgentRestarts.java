@@ -66,7 +66,7 @@ public final class AgentRestarts extends AgentRestartServiceGrpc.AgentRestartSer
             return;
         }
         ((ServerCallStreamObserver<AnnounceRestartReply>) reply).setOnCancelHandler(() -> {});
-        CompletableFuture<Void> unused = extension
+        CompletableFuture<Void> _ = extension
                 .apply(new NodeId(node), request.getAgentIncarnation())
                 .thenRun(() -> {
                     reply.onNext(AnnounceRestartReply.getDefaultInstance());

@@ -36,7 +36,7 @@ public record FormatReconciler(
         if (plan.usable() > state.formatVersion() && log.leadership().isSelfReady() && !hasRemovedVoter(state)) {
             UseFormat next =
                     new UseFormat(plan.usable(), isNewCluster && plan.usable() >= ClusterCommand.DEGRADED_FORMAT);
-            var unused = log.propose(next, PROPOSAL_DEADLINE).thenAccept(outcome -> report(state, next, outcome));
+            var _ = log.propose(next, PROPOSAL_DEADLINE).thenAccept(outcome -> report(state, next, outcome));
         }
         return Math.min(state.formatVersion(), storage.format()) >= ClusterState.FORMAT_VERSION;
     }

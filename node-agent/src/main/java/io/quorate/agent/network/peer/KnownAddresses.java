@@ -50,7 +50,7 @@ public record KnownAddresses(Path stateDirectory, ClusterLog log) {
                         && !HostName.of(host).resolve().isEmpty())
                 .map(host -> host + " " + String.join(" ", HostName.of(host).knownAsText()) + "\n")
                 .collect(Collectors.joining());
-        boolean unused = !text.isEmpty()
+        var _ = !text.isEmpty()
                 && DurableFiles.ofAgent().writeChanged(stateDirectory.resolve(LocalApi.ADDRESSES_FILE), text);
     }
 }

@@ -88,7 +88,7 @@ public final class PeerChannels implements AutoCloseable {
             if (isClosed || address == null) {
                 return Optional.empty();
             }
-            ManagedChannel channel = connections.computeIfAbsent(node, unused -> open(address)).channel;
+            ManagedChannel channel = connections.computeIfAbsent(node, _ -> open(address)).channel;
             // gRPC backs off for up to two minutes, but a node that has come back must be reached immediately.
             if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
                 channel.resetConnectBackoff();

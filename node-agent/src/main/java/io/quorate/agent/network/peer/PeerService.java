@@ -90,7 +90,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
         }
         // Without a cancel handler, responding to a caller that has disconnected would throw an exception.
         ((ServerCallStreamObserver<ProposeReply>) reply).setOnCancelHandler(() -> {});
-        CompletableFuture<Void> unused = log.propose(command, remaining())
+        CompletableFuture<Void> _ = log.propose(command, remaining())
                 .thenAccept(outcome -> outcome.accept(new ProposeAnswer(reply)).run());
     }
 

@@ -81,7 +81,7 @@ public final class ProposalRouter implements Proposals, AutoCloseable {
             return;
         }
         try {
-            CompletableFuture<ProposalOutcome> unused = submit(attempt, log.leadership())
+            CompletableFuture<ProposalOutcome> _ = submit(attempt, log.leadership())
                     .whenComplete((outcome, failure) -> settle(attempt, outcome, failure));
         } catch (RuntimeException e) {
             settle(attempt, null, e);
@@ -124,7 +124,7 @@ public final class ProposalRouter implements Proposals, AutoCloseable {
         waiting.add(attempt);
         if (!isRetryDue) {
             isRetryDue = true;
-            ScheduledFuture<?> unused = thread.schedule(this::retry, RETRY_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+            ScheduledFuture<?> _ = thread.schedule(this::retry, RETRY_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
         }
     }
 

@@ -135,7 +135,7 @@ public final class StatusReporter implements AutoCloseable {
     }
 
     private void run(Runnable action) {
-        boolean unused = task.execute(action);
+        var _ = task.execute(action);
     }
 
     private void onOutcome(NodeId node, CallCompletion outcome) {

@@ -20,7 +20,7 @@ public final class GrpcResponses {
     public static <T> void send(StreamObserver<T> caller, String operation, CompletableFuture<T> answer) {
         // Without a cancel handler, responding to a client that has disconnected would throw an exception.
         ((ServerCallStreamObserver<T>) caller).setOnCancelHandler(() -> {});
-        CompletableFuture<T> unused = answer.whenComplete((value, failure) -> {
+        CompletableFuture<T> _ = answer.whenComplete((value, failure) -> {
             if (failure != null) {
                 fail(caller, operation, failure);
             } else {

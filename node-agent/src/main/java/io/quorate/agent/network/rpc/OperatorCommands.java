@@ -109,7 +109,7 @@ public final class OperatorCommands {
         requireCoordinator();
         requireFormat(command.formatVersion());
         return log.propose(command, DEADLINE)
-                .whenComplete((outcome, unused) -> recordEvent(command, outcome))
+                .whenComplete((outcome, _) -> recordEvent(command, outcome))
                 .thenApply(outcome -> outcome.<Supplier<T>>accept(new OutcomeToReply<>(command, reply))
                         .get());
     }

@@ -47,11 +47,11 @@ public final class FirstUse {
         try {
             if (role == Caller.Role.POOL) {
                 // A new certificate is not due for renewal, so this call changes nothing.
-                var unused = AccessServiceGrpc.newBlockingStub(channel)
+                var _ = AccessServiceGrpc.newBlockingStub(channel)
                         .withDeadlineAfter(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                         .renewCertificate(RenewCertificateRequest.getDefaultInstance());
             } else {
-                var unused = ClusterServiceGrpc.newBlockingStub(channel)
+                var _ = ClusterServiceGrpc.newBlockingStub(channel)
                         .withDeadlineAfter(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                         .getVersion(GetVersionRequest.getDefaultInstance());
             }

@@ -117,7 +117,7 @@ public final class LoadProtection {
             PriorityCommands.lowerPriority(ProcessStatus.childrenOf(postmaster));
         }
         if (mayUseRealTime && !isAgentProtectedFrom(postmaster)) {
-            boolean unused = makeAgentRealTime();
+            var _ = makeAgentRealTime();
         }
     }
 

@@ -50,7 +50,7 @@ final class PriorityCommands {
      */
     static void lowerPriority(List<Long> pids) throws IOException, InterruptedException {
         List<String> numbers = pids.stream().map(String::valueOf).toList();
-        ProgramRun unused = new Programs().run(concat(List.of("renice", LOWEST_NICE, "-p"), numbers), Map.of(), LIMIT);
+        var _ = new Programs().run(concat(List.of("renice", LOWEST_NICE, "-p"), numbers), Map.of(), LIMIT);
     }
 
     /**

@@ -59,7 +59,7 @@ final class ArchiveMark {
         context.writer().writeForThisRun(file, text(to));
         Optional<String> system = system();
         if (system.isPresent()) {
-            boolean unused = context.writer().writeChanged(systemFile, system.get());
+            var _ = context.writer().writeChanged(systemFile, system.get());
         }
         known = Optional.of(to);
     }

@@ -87,7 +87,7 @@ public final class ArchiveTakeover {
 
     /** Reads the mark again, because a stop of the server may have advanced it. */
     public void refreshMark() throws IOException {
-        Optional<WalPosition> unused = mark.read();
+        var _ = mark.read();
     }
 
     /** Stores, on a standby, the archive mark that the primary has reported. */
@@ -159,7 +159,7 @@ public final class ArchiveTakeover {
         if (isComplete || (left.hasHistories && !left.hasPending)) {
             advance(own, segment.get(), left.segmentBytes);
         }
-        return events;
+        return List.copyOf(events);
     }
 
     /**
@@ -223,7 +223,7 @@ public final class ArchiveTakeover {
         }
         findGap(session, takeover, former.missingFrom()).ifPresent(events::add);
         takeover.hasHistories = true;
-        return events;
+        return List.copyOf(events);
     }
 
     /**

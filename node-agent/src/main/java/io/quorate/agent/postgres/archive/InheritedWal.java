@@ -38,7 +38,7 @@ record InheritedWal(Set<String> segments, Optional<Lsn> missingFrom) {
                                 WalSegments.start(name, segmentBytes).value(), begin)
                         >= 0)
                 .collect(Collectors.toCollection(WalNames::new));
-        Lsn end = own.forks().get(own.forks().size() - 1).lsn();
+        Lsn end = own.forks().getLast().lsn();
         for (long start = begin; Long.compareUnsigned(start + segmentBytes, end.value()) <= 0; start += segmentBytes) {
             if (!segments.contains(nameOf(own, new Lsn(start), segmentBytes))) {
                 return new InheritedWal(segments, Optional.of(new Lsn(start)));

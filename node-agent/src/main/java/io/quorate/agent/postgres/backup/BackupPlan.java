@@ -156,7 +156,7 @@ public record BackupPlan(
         check(parameters, KEEP, "[1-9][0-9]{0,3}", "an integer from 1 to 9999", found);
         for (String name : List.of(FULL, INCREMENTALS, VERIFICATION, REPO2_FULL)) {
             try {
-                Optional<CronSchedule> unused = schedule(parameters, name);
+                var _ = schedule(parameters, name);
             } catch (IllegalArgumentException wrong) {
                 found.add(name + ": " + wrong.getMessage());
             }

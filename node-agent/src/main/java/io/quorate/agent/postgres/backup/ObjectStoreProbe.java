@@ -102,7 +102,7 @@ public final class ObjectStoreProbe {
     private static boolean finishesSoon(FutureTask<ProgramRun> request)
             throws ExecutionException, InterruptedException {
         try {
-            ProgramRun unused = Deadline.in(USUAL_ANSWER).await(request);
+            var _ = Deadline.in(USUAL_ANSWER).await(request);
             return true;
         } catch (TimeoutException stillRunning) {
             return false;

@@ -110,13 +110,13 @@ public final class ClusterAuthRules {
         boolean isReadable = false;
         try {
             context.writer().write(file, text(lines));
-            boolean unused = new ManagedFiles(context).writeIdent();
+            var _ = new ManagedFiles(context).writeIdent();
             problems.addAll(unreadable(session));
             isReadable = problems.isEmpty();
         } finally {
             if (!isReadable) {
                 context.writer().write(file, before);
-                boolean unused = new ManagedFiles(context).writeIdent();
+                var _ = new ManagedFiles(context).writeIdent();
             }
         }
         return problems;
@@ -138,7 +138,7 @@ public final class ClusterAuthRules {
 
     private static Optional<String> regexError(ServerSession session, String expression) throws SQLException {
         try {
-            boolean unused = session.isTrue("SELECT '' ~ ?", expression);
+            var _ = session.isTrue("SELECT '' ~ ?", expression);
             return Optional.empty();
         } catch (SQLException e) {
             if ("2201B".equals(e.getSQLState())) {

@@ -69,7 +69,7 @@ final class ListenAddresses {
             list.add(ownHost);
         }
         list.addAll(texts(specific));
-        return list;
+        return List.copyOf(list);
     }
 
     /** Resolves a name. The asterisk includes the loopback addresses, which remain if the wildcard is in use. */

@@ -38,7 +38,7 @@ public final class Listeners {
 
     /** Writes the file for a start. No process of the server may exist. */
     public void prepareStart(Deadline deadline) throws IOException, InterruptedException {
-        boolean unused = write(false, false, deadline);
+        var _ = write(false, false, deadline);
     }
 
     /** Removes all TCP addresses from the file that {@link #prepareStart} has written. */

@@ -249,7 +249,7 @@ public final class LiveSettings {
         ClientRules rules = new ClientRules(settings, files, userFiles);
         ClientRules.Generated hba = isOpen ? rules.open(isSuperuserReserved) : rules.closed();
         boolean hasChanged = writer.writeChangedForThisRun(files.hba(), RawText.bytes(hba.text()));
-        boolean unused = writer.writeChangedForThisRun(files.loginRole(), hba.loginRole());
+        var _ = writer.writeChangedForThisRun(files.loginRole(), hba.loginRole());
         return writer.writeChangedForThisRun(files.admission(), HbaText.admission(isOpen)) || hasChanged;
     }
 
@@ -284,7 +284,7 @@ public final class LiveSettings {
      */
     public synchronized void reserveSuperuser(boolean isReserved) throws IOException, OperationFailed {
         isSuperuserReserved = isReserved;
-        boolean unused = refreshAdmission();
+        var _ = refreshAdmission();
     }
 
     /** Returns true if the server was last configured to accept clients. */

@@ -78,7 +78,7 @@ public final class ManagedFiles {
             new ServedTls(context).prepareStart();
             context.writer().write(context.files().config(), configText(version));
         }
-        boolean unused = writeIdent();
+        var _ = writeIdent();
         context.live().reset();
         writePassFile();
         cleanAutoConfig(context.files().data());
@@ -104,8 +104,7 @@ public final class ManagedFiles {
         SettingsVersion recorded = context.shared().recorded();
         if (recorded.number() > 0) {
             PostgresSettings clusterWide = recorded.settings();
-            boolean unused =
-                    context.writer().writeChanged(context.files().settingsCopy(), SettingsCopy.text(clusterWide));
+            var _ = context.writer().writeChanged(context.files().settingsCopy(), SettingsCopy.text(clusterWide));
             removeOverrides(context.files().data());
         }
     }
@@ -150,7 +149,7 @@ public final class ManagedFiles {
             }
             context.live().writeFloors(context.live().floors());
             context.live().createSlotFiles();
-            boolean unused = new ServedTls(context).prepare();
+            var _ = new ServedTls(context).prepare();
             new ReplicationTimeouts(context).inheritServerWideLimit();
             context.writer().write(file, wanted);
             Set<String> lines = wanted.lines().collect(Collectors.toSet());
@@ -225,7 +224,7 @@ public final class ManagedFiles {
     }
 
     void removeFromAutoConfig(String name) throws IOException {
-        List<ForeignSetting> unused = removeFromAutoConfig(setting -> name.equalsIgnoreCase(setting.name()));
+        List<ForeignSetting> _ = removeFromAutoConfig(setting -> name.equalsIgnoreCase(setting.name()));
     }
 
     /** Removes the matching settings from postgresql.auto.conf, and returns them. */

@@ -66,7 +66,7 @@ final class PublicSockets {
                 omit(name, e.toString());
             }
         }
-        return usable;
+        return List.copyOf(usable);
     }
 
     private void omit(String directory, String reason) {

@@ -96,7 +96,7 @@ public final class ReplicationTimeouts {
     void inheritServerWideLimit() throws IOException {
         synchronized (context.live()) {
             if (read(context.files().config()).contains(SERVER_WIDE_LINE)) {
-                boolean unused = write(read(context.files().timeouts()).contains(RECOVERY_LINES), true);
+                var _ = write(read(context.files().timeouts()).contains(RECOVERY_LINES), true);
             }
         }
     }

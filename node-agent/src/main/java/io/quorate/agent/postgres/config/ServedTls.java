@@ -44,7 +44,7 @@ public final class ServedTls {
         if (Files.notExists(file) || !read(file).endsWith(lastLine())) {
             context.writer().writeForThisRun(file, "");
         }
-        boolean unused = prepare();
+        var _ = prepare();
         if (configured().isOff(context.settings().certificate().isPresent())) {
             // Standbys connect as soon as this node is primary, so report now that TLS is off.
             context.tlsAcceptance().set(Optional.of(false));
@@ -84,7 +84,7 @@ public final class ServedTls {
      * support, because it would then reject all settings.
      */
     void writeForValidation(ServerFiles candidate) throws IOException {
-        ConfiguredTls unused =
+        ConfiguredTls _ =
                 writeForValidation(candidate, context.settings().certificate().filter(own -> !cannotEncrypt()));
     }
 

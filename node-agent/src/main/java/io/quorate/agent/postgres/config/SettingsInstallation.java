@@ -48,7 +48,7 @@ public final class SettingsInstallation {
         SettingsVersion version = context.shared().recorded();
         try {
             if (version.number() >= version()) {
-                String unused = install(version, deadline);
+                var _ = install(version, deadline);
             }
         } catch (IOException | OperationFailed e) {
             LOG.atWarn()

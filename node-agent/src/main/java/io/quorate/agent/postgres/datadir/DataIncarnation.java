@@ -138,7 +138,7 @@ public final class DataIncarnation {
 
     /** Durably starts a new incarnation that is marked as damaged. Both are one write, so a crash cannot separate them. */
     public synchronized void renewAsDamaged() throws IOException, InterruptedException {
-        String unused = begin(DirectoryIdentity.of(files), true, "it has lost flushed WAL");
+        var _ = begin(DirectoryIdentity.of(files), true, "it has lost flushed WAL");
     }
 
     /** Durably marks the incarnation as damaged and keeps its ID. Its WAL is intact, so its promises still count. */
@@ -243,7 +243,7 @@ public final class DataIncarnation {
 
     /**
      * Returns the creation time of PG_VERSION. It is unaffected by a change of owner, which some container platforms
-     * make at every start. Java 17 cannot read it, and not every file system stores it.
+     * make at every start. Not every file system stores it, and Java would then return another time.
      */
     private static String creationTime(ServerFiles of) throws InterruptedException {
         Path program = Path.of("/usr/bin/stat");

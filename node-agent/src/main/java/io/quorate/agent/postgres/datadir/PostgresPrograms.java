@@ -227,7 +227,7 @@ public final class PostgresPrograms {
      * accepted the files.
      */
     public void reload(Deadline deadline) throws OperationFailed, InterruptedException {
-        String unused = output("pg_ctl", List.of("reload", "-D", files.data().toString()), deadline.atMost(SHORT));
+        var _ = output("pg_ctl", List.of("reload", "-D", files.data().toString()), deadline.atMost(SHORT));
     }
 
     /** Sends a signal to one of the server's processes. The shell shares the agent's protection from load, and has its own time limit. */
@@ -276,7 +276,7 @@ public final class PostgresPrograms {
         if (lines.size() == 1 && !run.hasWholeOutput()) {
             throw new OperationFailed("the value of " + setting + " exceeds the limit of 16 kB");
         }
-        return lines.isEmpty() ? "" : lines.get(lines.size() - 1).strip();
+        return lines.isEmpty() ? "" : lines.getLast().strip();
     }
 
     /**

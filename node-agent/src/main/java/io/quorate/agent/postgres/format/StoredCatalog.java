@@ -44,7 +44,7 @@ public final class StoredCatalog implements Catalog {
 
     public static final int BATCH_TABLES = 10_000;
     private static final Comparator<Table> BY_NAME =
-            Comparator.comparing(Table::schema).thenComparing(Table::name).thenComparing(Table::oid);
+            Comparator.comparingLong(Table::schema).thenComparing(Table::name).thenComparingLong(Table::oid);
 
     private final Path data;
     private final HeapFiles heap;
@@ -158,7 +158,7 @@ public final class StoredCatalog implements Catalog {
     private Map<Long, String> schemaNames(Path home, Database database, Set<Table> tables) throws IOException {
         Map<Long, String> schemas = new HashMap<>();
         tables.forEach(table -> schemas.put(table.schema(), "?"));
-        boolean unused = heap.anyRow(mappedFile(home, PG_CLASS), relation -> {
+        boolean _ = heap.anyRow(mappedFile(home, PG_CLASS), relation -> {
             if (oid(relation, 0) == PG_NAMESPACE) {
                 forEachRow(file(relation, home, database), row -> schemas.replace(oid(row, 0), name(row)));
             }
@@ -221,7 +221,7 @@ public final class StoredCatalog implements Catalog {
     }
 
     private void forEachRow(Path table, Consumer<ByteBuffer> reader) throws IOException {
-        boolean unused = heap.anyRow(table, row -> {
+        boolean _ = heap.anyRow(table, row -> {
             reader.accept(row);
             return false;
         });

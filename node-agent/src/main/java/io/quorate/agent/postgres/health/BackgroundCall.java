@@ -59,6 +59,6 @@ final class BackgroundCall<T> {
 
     /** Passes the result, whenever it arrives, to an action that releases it. */
     void abandon(Consumer<T> release) {
-        CompletableFuture<Void> unused = result.thenAccept(release);
+        var _ = result.thenAccept(release);
     }
 }

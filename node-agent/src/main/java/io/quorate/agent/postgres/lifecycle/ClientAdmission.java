@@ -53,7 +53,7 @@ public final class ClientAdmission {
         new ForeignSettings(context).enforceMinimums(session);
         new ReplicationTimeouts(context).setInRecovery(session.isTrue("SELECT pg_is_in_recovery()"));
         context.userFiles().createIfMissing();
-        boolean unused = new ClusterAuthRules(context).installRecorded(session);
+        var _ = new ClusterAuthRules(context).installRecorded(session);
         context.live().writeAdmission(true);
         context.live().reload(session, deadline);
         requireReadable(session, deadline);

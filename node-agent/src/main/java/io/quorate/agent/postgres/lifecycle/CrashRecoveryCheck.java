@@ -98,7 +98,7 @@ final class CrashRecoveryCheck {
                 .filter(end -> control.isInRecovery())
                 .map(WalPosition::lsn)
                 .orElse(new Lsn(Long.MAX_VALUE)));
-        Lsn unused = wal.scan(control.redo(), record -> {
+        Lsn _ = wal.scan(control.redo(), record -> {
             boolean isIncomplete = copies.read(record);
             return isIncomplete && (mayHaveLaterCopy || !copies.isEmpty() || endOfFirstSegment.isAfter(record.end()));
         });

@@ -117,6 +117,6 @@ public final class CrossingRecord {
                     .addKeyValue("lsn", record.lsn())
                     .log("stopped the standby and discarded an incomplete WAL record that crosses a segment boundary");
         }
-        WalPosition unused = new ServerStart(context).run(Deadline.in(StandbyRestart.REPLAY_STALL_TIMEOUT));
+        var _ = new ServerStart(context).run(Deadline.in(StandbyRestart.REPLAY_STALL_TIMEOUT));
     }
 }

@@ -62,7 +62,7 @@ final class FollowWithoutSession {
         try {
             context.programs().reload(deadline);
         } catch (OperationFailed e) {
-            boolean unused = context.live().clearUpstream();
+            var _ = context.live().clearUpstream();
             throw e;
         }
     }

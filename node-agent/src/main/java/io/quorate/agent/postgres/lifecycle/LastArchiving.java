@@ -1,7 +1,6 @@
 package io.quorate.agent.postgres.lifecycle;
 
 import io.quorate.agent.os.ProcessStatus;
-import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.archive.Archiver;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -100,7 +99,7 @@ final class LastArchiving {
                 .log(
                         "PostgreSQL has written its shutdown checkpoint but has not exited; requesting an immediate shutdown");
         Deadline deadline = Deadline.in(EXIT_TIMEOUT);
-        ProgramRun unused = context.programs()
+        var _ = context.programs()
                 .run(
                         "pg_ctl",
                         List.of("stop", "-D", context.files().data().toString(), "-m", "immediate", "-W"),

@@ -27,7 +27,7 @@ public final class LocalSuspicionSteps implements SuspicionSteps {
 
     @Override
     public ActionResult<Void> promise(Epoch suspectedEpoch, long renewals) {
-        return Attempts.runAndCatch("promise", Duration.ZERO, unused -> {
+        return Attempts.runAndCatch("promise", Duration.ZERO, _ -> {
             context.live().promise().raise(ReceiverPromise.duringSuspicion(suspectedEpoch, renewals));
             return ActionResult.done();
         });

@@ -72,7 +72,7 @@ public final class LocalWalSteps implements WalSteps {
 
     @Override
     public ActionResult<Void> markDamaged() {
-        return Attempts.runAndCatch("mark the data directory as damaged", Duration.ZERO, unused -> {
+        return Attempts.runAndCatch("mark the data directory as damaged", Duration.ZERO, _ -> {
             context.incarnation().renewAsDamaged();
             return ActionResult.done();
         });
@@ -80,7 +80,7 @@ public final class LocalWalSteps implements WalSteps {
 
     @Override
     public ActionResult<Void> acceptDamage() {
-        return Attempts.runAndCatch("accept the loss of WAL", Duration.ZERO, unused -> {
+        return Attempts.runAndCatch("accept the loss of WAL", Duration.ZERO, _ -> {
             context.incarnation().acceptDamage();
             return ActionResult.done();
         });

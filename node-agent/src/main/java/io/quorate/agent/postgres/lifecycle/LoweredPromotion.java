@@ -136,7 +136,7 @@ final class LoweredPromotion {
         List<Timeline> placeholders = context.history().reserve(timeline);
         try (PgCtlTarget server = new PgCtlTarget(context, deadline)) {
             passage.run(server, timeline, placeholders, isLeaseSafe, deadline);
-            Lsn unused = waits.apply(server.session(), epoch, set, deadline);
+            var _ = waits.apply(server.session(), epoch, set, deadline);
         }
     }
 
@@ -165,7 +165,7 @@ final class LoweredPromotion {
 
         @Override
         public void requestPromotion() throws OperationFailed, InterruptedException {
-            String unused = context.programs()
+            var _ = context.programs()
                     .output(
                             "pg_ctl",
                             List.of("promote", "-D", context.files().data().toString(), "-W"),

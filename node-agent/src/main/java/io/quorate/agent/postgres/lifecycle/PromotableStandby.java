@@ -7,7 +7,6 @@ import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.progress.ServerWork;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.consensus.model.Lsn;
-import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -69,7 +68,7 @@ final class PromotableStandby {
             }
         }
         if (!stuckSessions.isEmpty() || lacksTcp) {
-            WalPosition unused = new StandbyRestart(context).run(stuckSessions, replayed);
+            var _ = new StandbyRestart(context).run(stuckSessions, replayed);
             try (ServerSession session = context.sessions().openQuickly(deadline.restarted())) {
                 awaitReplay(session, isLeaseSafe);
             }

@@ -190,7 +190,7 @@ public final class PromotionRun {
             return;
         }
         try (ServerSession session = context.sessions().open(deadline)) {
-            SessionObservation unused = PromotableStandby.requirePromotable(session);
+            var _ = PromotableStandby.requirePromotable(session);
         }
         LOG.atInfo()
                 .addKeyValue("node", context.settings().node())

@@ -231,7 +231,7 @@ public final class ServerStart {
         killOrphans(deadline);
         prepare(deadline);
         new RequiredMinimums(context).waive();
-        boolean unused = context.live().writeEpoch(epoch);
+        var _ = context.live().writeEpoch(epoch);
         PlainLogRetry plainLogRetry = new PlainLogRetry(context);
         while (true) {
             attemptStart = serverLog.mark();
@@ -264,7 +264,7 @@ public final class ServerStart {
         prepareFiles(deadline);
         // Commits wait only after the checkpointer has read the list, which without recovery can be after the first
         // connection. The next change of the list therefore has to confirm it with a checkpoint.
-        boolean unused = context.live().writeStandbys(SyncList.blocked(), false);
+        var _ = context.live().writeStandbys(SyncList.blocked(), false);
         launch(new StartSettings(context, false), launcher, process -> awaitPrimary(process, deadline), deadline);
     }
 
@@ -294,7 +294,7 @@ public final class ServerStart {
                     throw new OperationFailed("PostgreSQL has started, but the agent could not connect", e);
                 }
             }
-            boolean unused = requireAlive(process);
+            var _ = requireAlive(process);
             Thread.sleep(BETWEEN_REFUSALS.toMillis());
         }
     }
@@ -310,7 +310,7 @@ public final class ServerStart {
             } catch (SQLException e) {
                 lastResponse = String.valueOf(e.getMessage());
             }
-            boolean unused = requireAlive(process);
+            var _ = requireAlive(process);
             watch.check();
             Thread.sleep(POLL.toMillis());
         }

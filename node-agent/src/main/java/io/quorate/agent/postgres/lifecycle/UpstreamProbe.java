@@ -25,7 +25,6 @@ import java.nio.file.NoSuchFileException;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
-import org.postgresql.copy.CopyDual;
 
 /**
  * Diagnoses replication by sending an upstream the requests that this standby's WAL receiver would send (PostgreSQL
@@ -251,7 +250,7 @@ public final class UpstreamProbe {
      */
     private Optional<SQLException> removedWalError(String command) throws SQLException, OperationFailed {
         try (ServerSession session = open()) {
-            byte[] unused = session.stream(command).readFromCopy();
+            var _ = session.stream(command).readFromCopy();
             return Optional.empty();
         } catch (SQLException refusal) {
             if (UNDEFINED_FILE.equals(refusal.getSQLState())) {
@@ -264,7 +263,7 @@ public final class UpstreamProbe {
     private UpstreamAnswer answerWithSlot(WalPosition end, String from) throws OperationFailed {
         String slot = upstream.isSource() ? "" : " SLOT " + context.ownSlot();
         try (ServerSession session = open()) {
-            CopyDual unused = session.stream("START_REPLICATION" + slot + from);
+            var _ = session.stream("START_REPLICATION" + slot + from);
             return answer(
                     end,
                     Verdict.READY,

@@ -290,7 +290,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     public ActionResult<Promoted> promote(
             Timeline timeline, Epoch epoch, SyncSet set, BooleanSupplier isLeaseSafe, Duration deadline) {
         PromotionRun promotion = new PromotionRun(context, waits, checkpoints);
-        return attempt("promote", deadline, unused -> promotion.run(timeline, epoch, set, isLeaseSafe, deadline));
+        return attempt("promote", deadline, _ -> promotion.run(timeline, epoch, set, isLeaseSafe, deadline));
     }
 
     @Override

@@ -82,7 +82,7 @@ public final class DataDirectoryOwnership {
         DataDirectoryOwnership own =
                 new DataDirectoryOwnership(data, state, mayAdopt, () -> new DataDirectoryProcesses(data));
         try {
-            Optional<String> unused = own.check();
+            var _ = own.check();
         } catch (IOException | UncheckedIOException e) {
             LOG.atWarn().setCause(e).log("could not yet determine whether the data in {} belongs to the cluster", data);
             own.assumeForeignServer();

@@ -69,7 +69,7 @@ public final class PendingRestarts {
                 .filter(setting -> setting.configured().matches("[0-9]{1,9}"))
                 .forEach(setting -> numbers.put(setting.parameter(), setting.configured()));
         if (numbers.isEmpty()) {
-            return pending;
+            return List.copyOf(pending);
         }
         Set<String> required = RequiredMinimums.above(numbers, programs.controlData(files.data(), deadline))
                 .keySet();

@@ -166,7 +166,7 @@ public final class ServerHealth implements AutoCloseable {
             return true;
         });
         try {
-            boolean unused = fitnessTask.execute(round) && deadline.await(round);
+            var _ = fitnessTask.execute(round) && deadline.await(round);
         } catch (TimeoutException incomplete) {
             LOG.atDebug().log("could not visit all databases {}", deadline.describe());
         } catch (ExecutionException e) {

@@ -9,7 +9,6 @@ import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.OperationNotStarted;
-import io.quorate.agent.postgres.datadir.PostgresPrograms;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.WalSegments;
@@ -80,7 +79,7 @@ final class ClonePreflight {
             }
             new IncompleteClone(context).remove();
             requireDiskSpace(source.server(), reused.orElse(context.files().cloning()), layout);
-            PostgresPrograms unused = primary.programs();
+            var _ = primary.programs();
             return layout;
         } catch (OperationNotStarted e) {
             throw e;

@@ -69,7 +69,7 @@ record DivergenceSummary(
     }
 
     String text() {
-        Divergence.WalRange last = divergence.ranges().get(divergence.ranges().size() - 1);
+        Divergence.WalRange last = divergence.ranges().getLast();
         String example = "pg_waldump " + String.join(" ", WalDump.arguments(last, Path.of(".")));
         StringBuilder text = new StringBuilder(HEAD + example + ADVICE);
         line(text, "format", 1);

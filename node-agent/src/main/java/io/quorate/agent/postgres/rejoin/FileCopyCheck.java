@@ -50,7 +50,7 @@ final class FileCopyCheck {
                 .orElseThrow(() -> new OperationFailed("could not read the control file in " + copy));
         TimelineHistory history = new HistoryFiles(copy).newest().orElseGet(TimelineHistory::first);
         FileCopies copies = FileCopies.forOnlineCopy(new Lsn(Long.MAX_VALUE));
-        Lsn unused = new LocalWal(copy, history, segmentBytes)
+        Lsn _ = new LocalWal(copy, history, segmentBytes)
                 .scan(BackupLabel.in(copy).start(), copies::read);
         if (copies.damage().isPresent()) {
             throw new UnusableCopy(
@@ -70,7 +70,7 @@ final class FileCopyCheck {
         }
         Set<DatabaseDirectory> removed = new HashSet<>();
         List<DatabaseDirectory> replaced = new ArrayList<>();
-        Lsn unused = own.scan(fork, record -> {
+        Lsn _ = own.scan(fork, record -> {
             removed.addAll(record.removedDirectories());
             record.directoryCopy()
                     .map(DirectoryCopy::to)
@@ -108,7 +108,7 @@ final class FileCopyCheck {
             while (end.isAfter(read)) {
                 Lsn gap = read;
                 read = WalReader.scan(pages, source.segmentBytes(), gap, record -> {
-                    boolean unused = copies.read(record);
+                    var _ = copies.read(record);
                     return end.isAfter(record.end()) && source.segmentOf(record.end()) == source.segmentOf(gap);
                 });
                 if (read.equals(gap)) {

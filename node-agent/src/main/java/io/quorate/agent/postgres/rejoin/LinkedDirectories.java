@@ -103,6 +103,6 @@ public final class LinkedDirectories {
             return List.of();
         }
         found.sort(Path::compareTo);
-        return found;
+        return List.copyOf(found);
     }
 }

@@ -104,7 +104,7 @@ final class RebuildRun {
                                 FailureText.of(e));
             }
         }
-        boolean unused = copy(new Candidate(Kind.PRIMARY, primary.node()), onStart, stallLimit);
+        var _ = copy(new Candidate(Kind.PRIMARY, primary.node()), onStart, stallLimit);
     }
 
     private List<Candidate> preferred() throws IOException {

@@ -240,7 +240,7 @@ public final class RetainedDirectories {
             return List.of();
         }
         found.sort(Path::compareTo);
-        return found;
+        return List.copyOf(found);
     }
 
     private static List<Owned> ownedBy(List<Path> owners) throws IOException {

@@ -84,7 +84,7 @@ public final class RetainedInventory {
 
     /** Returns a name that changes with the segments, so that a request cannot delete one that the operator has not seen. */
     static String nameOfRefused(List<String> segments) {
-        return "unconfirmed/" + segments.size() + "-" + segments.get(segments.size() - 1);
+        return "unconfirmed/" + segments.size() + "-" + segments.getLast();
     }
 
     private static RetainedEntry entry(

@@ -307,7 +307,7 @@ public final class RetainedRejoinData {
             return List.of();
         }
         found.sort(Comparator.naturalOrder());
-        return found;
+        return List.copyOf(found);
     }
 
     public static void remove(Path directory) throws IOException {

@@ -237,7 +237,7 @@ final class RetainedRelations {
             }
         }
         for (String name : databaseFiles(context.files().data(), files)) {
-            boolean unused = keep(name, expiring.resolve(RELATIONS).resolve(name), 0, false);
+            var _ = keep(name, expiring.resolve(RELATIONS).resolve(name), 0, false);
         }
         sync();
     }

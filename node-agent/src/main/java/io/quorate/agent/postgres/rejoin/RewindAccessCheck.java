@@ -116,7 +116,7 @@ final class RewindAccessCheck {
         // Compiling the query would take longer than running it.
         source.execute("SET jit = off");
         try {
-            String unused = source.text(OPEN_ALL, SKIPPED.pattern());
+            var _ = source.text(OPEN_ALL, SKIPPED.pattern());
         } catch (SQLException e) {
             if (UNREADABLE.contains(String.valueOf(e.getSQLState()))) {
                 throw new FileInaccessible("pg_rewind cannot read the data directory on " + upstream.node() + ": "

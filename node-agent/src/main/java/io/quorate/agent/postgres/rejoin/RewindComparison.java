@@ -214,7 +214,7 @@ final class RewindComparison {
         if (!now.isEmpty()) {
             retained.keepMissing(unexplainedByWal(now, control));
         }
-        return later;
+        return List.copyOf(later);
     }
 
     /**

@@ -117,13 +117,13 @@ final class RewindRecovery {
             throw new CloneRequired("pg_rewind reported that no rewind is required, although this node's WAL ends at "
                     + divergence.end() + ", which node " + upstream.node() + " never had. This node will be cloned");
         }
-        String unused = context.incarnation().renew();
+        var _ = context.incarnation().renew();
         new WalFiles(context.files().wal(), control().walSegmentBytes()).discardFrom(fork);
     }
 
     private void start() throws IOException, OperationFailed, InterruptedException {
         RecoveryWatch watch = new RecoveryWatch(context, upstream, control(), note);
-        boolean unused = new ForeignSettings(context).resetForStandby();
+        var _ = new ForeignSettings(context).resetForStandby();
         new ServerStart(context).runAfterRewind(upstream, watch, Deadline.in(stallLimit));
     }
 

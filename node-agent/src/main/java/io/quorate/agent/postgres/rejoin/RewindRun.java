@@ -214,7 +214,7 @@ public final class RewindRun {
         // The rewound server streams the WAL that makes it consistent.
         source().requireReady(1);
         source().requireSameSystem();
-        List<Optional<String>> unused = source().run(session -> session.row(PRIVILEGE_CHECK));
+        List<Optional<String>> _ = source().run(session -> session.row(PRIVILEGE_CHECK));
         new RewindAccessCheck(context, upstream, step()).run();
         return startTime;
     }
@@ -246,7 +246,7 @@ public final class RewindRun {
 
     private void begin(ProgressNote note) throws IOException, SQLException, OperationFailed, InterruptedException {
         // Records the identity of the data directory if that has not happened yet. A resumed rewind checks it.
-        Optional<String> unused = context.incarnation().read();
+        var _ = context.incarnation().read();
         times.begin("shutdown");
         ServerSnapshot before = stopCleanly();
         if (context.incarnation().damagedId().isPresent()) {

@@ -92,7 +92,7 @@ final class WalDumpParser {
         }
         List<WalContents.Touched> busiest = tables.entrySet().stream()
                 .map(entry -> new WalContents.Touched(entry.getKey(), entry.getValue()))
-                .sorted(Comparator.comparing(WalContents.Touched::records)
+                .sorted(Comparator.comparingLong(WalContents.Touched::records)
                         .reversed()
                         .thenComparing(WalContents.Touched::name))
                 .limit(MOST_TABLES)

@@ -41,7 +41,7 @@ public final class ClusterRoles {
     /** Creates the roles and the application database when the cluster is bootstrapped. */
     public void create(ServerSession session) throws SQLException, OperationFailed {
         List<String> failures = new ArrayList<>();
-        NodeRoles unused = repairAll(session, new ArrayList<>(), failures);
+        var _ = repairAll(session, new ArrayList<>(), failures);
         if (!failures.isEmpty()) {
             throw new OperationFailed(String.join("; ", failures));
         }

@@ -34,6 +34,6 @@ public final class SubscriptionWarnings {
                         + " SET (synchronous_commit = on)");
             }
         }
-        return warnings;
+        return List.copyOf(warnings);
     }
 }

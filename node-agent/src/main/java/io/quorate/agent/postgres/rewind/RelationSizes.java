@@ -122,7 +122,7 @@ public final class RelationSizes {
         for (String name = in.readUTF(); !name.equals(END_OF_LIST); name = in.readUTF()) {
             long size = in.readLong();
             // Rejects a damaged name before it is used as a path.
-            long unused = key(name);
+            var _ = key(name);
             count++;
             Path file = directory.resolve(name);
             if (!Files.notExists(file) && Files.size(file) > size) {

@@ -92,7 +92,7 @@ public final class SourceTls extends WrappedFactory {
         properties.setProperty("sslhostnameverifier", NameVerifier.class.getName());
         try {
             // The driver would only report that it cannot instantiate this class.
-            SourceTls unused = new SourceTls(properties);
+            var _ = new SourceTls(properties);
         } catch (IOException | GeneralSecurityException | IdentityException e) {
             throw new SQLException("invalid certificate files for the source: " + FailureText.of(e), INVALID_FILES, e);
         }

@@ -29,7 +29,7 @@ public final class UpstreamRefusal {
         if (innermost instanceof UnknownHostException) {
             return Optional.of("the host name could not be resolved on this machine");
         }
-        return innermost == refusal ? Optional.empty() : Optional.ofNullable(innermost.getMessage());
+        return innermost.equals(refusal) ? Optional.empty() : Optional.ofNullable(innermost.getMessage());
     }
 
     /** Returns a hint for the error. It is chosen by SQLSTATE, because the message may be in any language. */

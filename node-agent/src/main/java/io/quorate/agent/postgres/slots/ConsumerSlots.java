@@ -161,7 +161,7 @@ public final class ConsumerSlots {
                 && !failover.isSynchronizing()
                 && !hasSlots(context);
         if (isIdle) {
-            List<String> unused = report(List.of(), List.of());
+            var _ = report(List.of(), List.of());
         }
         return isIdle;
     }

@@ -32,7 +32,7 @@ final class RetainedRows {
             return false;
         }
         int since = retainedSince.computeIfAbsent(
-                original.name(), unused -> original.catalogXmin().get());
+                original.name(), _ -> original.catalogXmin().get());
         return !ReplicationSlot.isBefore(needed, since);
     }
 

@@ -32,7 +32,7 @@ final class FinalReplay {
         // A running standby may not have replayed all that it has received, and one that has crashed must repeat its
         // replay.
         if (!context.processes().all().isEmpty() || !isStoppedAt(context, control(context), checkpoint)) {
-            WalPosition unused = new ServerStart(context).runWithoutTcp(Deadline.in(STALL));
+            var _ = new ServerStart(context).runWithoutTcp(Deadline.in(STALL));
             new ServerStop(context).run(Deadline.in(STALL));
         }
         ControlData control = control(context);

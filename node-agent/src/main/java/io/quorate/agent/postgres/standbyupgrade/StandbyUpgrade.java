@@ -101,7 +101,7 @@ public final class StandbyUpgrade {
         Optional<DatabaseReplacement> replacement = source.flatMap(ImageSource::lastReplacement);
         if (replacement.isPresent()
                 && new LinkedDataSwap(context, replacement.get().after()).isUnderWay()) {
-            boolean unused = tryUpgrade(upstream);
+            var _ = tryUpgrade(upstream);
         }
     }
 
@@ -142,7 +142,7 @@ public final class StandbyUpgrade {
             new WalSegments(fresh.resolve(ServerFiles.WAL)).markArchived(context.writer());
             new ManagedFiles(context).cleanAutoConfig(fresh);
             ReplacedAutoConfig.of(context, context.files().data()).report(fresh, "upgrade");
-            String unused = later.output(
+            var _ = later.output(
                     "initdb", List.of("--sync-only", "--pgdata=" + fresh), Deadline.afterIdleProgram(STALL));
             LOG.atInfo()
                     .addKeyValue("node", context.settings().node())

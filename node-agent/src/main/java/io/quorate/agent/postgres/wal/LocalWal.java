@@ -29,7 +29,7 @@ public record LocalWal(Path data, TimelineHistory history, long segmentBytes) {
     /** Returns the record that starts at this position, if it can be read. */
     public Optional<WalRecord> recordAt(Lsn position) throws IOException, InterruptedException {
         List<WalRecord> found = new ArrayList<>();
-        Lsn unused = scan(position, record -> !found.add(record));
+        Lsn _ = scan(position, record -> !found.add(record));
         return found.stream().findFirst();
     }
 

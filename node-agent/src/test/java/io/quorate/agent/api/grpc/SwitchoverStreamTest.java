@@ -88,7 +88,7 @@ final class SwitchoverStreamTest {
         agent.setCluster(cluster.ended(REQUEST, false, "node-b fell behind"));
         awaitCompleted();
 
-        SwitchoverProgress last = progress.received.get(progress.received.size() - 1);
+        SwitchoverProgress last = progress.received.getLast();
         assertThat(last.getFinished()).isTrue();
         assertThat(last.getSucceeded()).isFalse();
         assertThat(last.getPrimary()).isEqualTo("node-a");
@@ -105,7 +105,7 @@ final class SwitchoverStreamTest {
         agent.setCluster(cluster.lease(C, 8).promoted(C, 8, 6).ended(REQUEST, false, "node-c was promoted instead"));
         awaitCompleted();
 
-        assertThat(progress.received.get(progress.received.size() - 1).getDetail())
+        assertThat(progress.received.getLast().getDetail())
                 .isEqualTo("node-c was promoted instead; the lease of node-a expired during the switchover");
     }
 
@@ -117,8 +117,7 @@ final class SwitchoverStreamTest {
         agent.setCluster(cluster.ended(REQUEST, false, "the lease of node-a expired during the switchover"));
         awaitCompleted();
 
-        assertThat(progress.received.get(progress.received.size() - 1).getPrimary())
-                .isEmpty();
+        assertThat(progress.received.getLast().getPrimary()).isEmpty();
     }
 
     @Test
@@ -162,7 +161,7 @@ final class SwitchoverStreamTest {
                 .ended(REQUEST, true, "node-b is primary in epoch 8"));
         awaitCompleted();
 
-        SwitchoverProgress last = progress.received.get(progress.received.size() - 1);
+        SwitchoverProgress last = progress.received.getLast();
         assertThat(last.getSucceeded()).isTrue();
         assertThat(last.getMissingList())
                 .containsExactly(

@@ -1,5 +1,6 @@
 package io.quorate.agent.api.http;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.core.decision.operator.TestCluster;
@@ -91,7 +92,7 @@ class HealthCheckTest {
                 Map.of("up", "up ready", "drain", "up drain", "down", "down", "?", "#not known");
         for (int column = 0; column < NODES.size(); column++) {
             Node node = NODES.get(column);
-            assertThat(new HttpRouter(node.snapshot()::build).agentCheckResponse(row.getString(0)))
+            assertThat(new HttpRouter(node.snapshot()::build).agentCheckResponse(requireNonNull(row.getString(0))))
                     .as(node.what())
                     .isEqualTo(responses.get(row.getString(column + 1)));
         }
@@ -151,7 +152,7 @@ class HealthCheckTest {
             /readiness?mode=write             | 200  | 200  | 503  | 503  | 503  | 503  | 503  | 200  | 200  | 503  | 503  | 503  | 200  | 503
             """)
     void each_path_answers_by_its_code(ArgumentsAccessor row) {
-        String path = row.getString(0);
+        String path = requireNonNull(row.getString(0));
         for (int column = 1; column <= NODES.size(); column++) {
             Node node = NODES.get(column - 1);
             assertThat(codeOf(path, node.snapshot()))

@@ -90,7 +90,7 @@ final class NodeSnapshotBuilder {
 
     /** Makes the node's status stale, as if its loop were stalled or it were unreachable. */
     NodeSnapshotBuilder silent(NodeId node) {
-        statuses.computeIfPresent(node, (unused, seen) -> new SeenStatus(seen.status(), LONG_AGO));
+        statuses.computeIfPresent(node, (_, seen) -> new SeenStatus(seen.status(), LONG_AGO));
         return this;
     }
 

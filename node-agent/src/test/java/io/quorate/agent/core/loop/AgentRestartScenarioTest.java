@@ -100,7 +100,7 @@ class AgentRestartScenarioTest {
     @Test
     void a_holder_whose_server_is_down_does_not_extend_its_lease() {
         Gate start = cluster.a().server().holdAt(FakeSteps.Step.START);
-        var unused = cluster.a().order(ServerRequest.RESTART);
+        var _ = cluster.a().order(ServerRequest.RESTART);
         cluster.passUntil(SOON, "node-a is about to start", start::isHolding);
 
         stopAgentCleanly();

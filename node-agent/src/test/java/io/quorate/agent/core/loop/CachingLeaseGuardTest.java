@@ -89,7 +89,7 @@ public class CachingLeaseGuardTest {
 
         @Override
         public void dismiss() {
-            boolean unused = markNoLease();
+            var _ = markNoLease();
         }
 
         @Override

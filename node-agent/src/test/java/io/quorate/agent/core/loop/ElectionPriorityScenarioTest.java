@@ -38,7 +38,7 @@ class ElectionPriorityScenarioTest {
     @Test
     void a_standby_stays_out_of_the_synchronous_standbys_while_the_checks_of_its_rebuild_hang() {
         Gate checks = cluster.b().server().holdAt(Step.CLONE_BEGIN);
-        var unused = cluster.b().order(ServerRequest.REINIT);
+        var _ = cluster.b().order(ServerRequest.REINIT);
         cluster.passUntil(SOON, "the checks hang", checks::isHolding);
 
         cluster.pass(SOON);
@@ -70,7 +70,7 @@ class ElectionPriorityScenarioTest {
     @Test
     void an_election_neither_awaits_nor_interrupts_a_copy() {
         Gate copy = cluster.b().server().holdAt(Step.CLONE);
-        var unused = cluster.b().order(ServerRequest.REINIT);
+        var _ = cluster.b().order(ServerRequest.REINIT);
         cluster.passUntil(SOON, "the copy runs", copy::isHolding);
 
         loseThePrimary();

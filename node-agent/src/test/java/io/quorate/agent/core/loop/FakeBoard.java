@@ -144,8 +144,8 @@ final class FakeBoard {
         }
         synchronized (this) {
             own.put(from, status);
-            List<NodeRole> said = roles.computeIfAbsent(from, unused -> new ArrayList<>());
-            if (said.isEmpty() || said.get(said.size() - 1) != status.role()) {
+            List<NodeRole> said = roles.computeIfAbsent(from, _ -> new ArrayList<>());
+            if (said.isEmpty() || said.getLast() != status.role()) {
                 said.add(status.role());
             }
             turns.merge(from, 1L, Long::sum);
@@ -153,8 +153,8 @@ final class FakeBoard {
     }
 
     private synchronized void receive(NodeId to, NodeStatus status) {
-        WalRateMeter meter = meters.computeIfAbsent(List.of(to, status.node()), unused -> new WalRateMeter());
-        received.computeIfAbsent(to, unused -> new HashMap<>())
+        WalRateMeter meter = meters.computeIfAbsent(List.of(to, status.node()), _ -> new WalRateMeter());
+        received.computeIfAbsent(to, _ -> new HashMap<>())
                 .put(
                         status.node(),
                         new ReceivedStatus(

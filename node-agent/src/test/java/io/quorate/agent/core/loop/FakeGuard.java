@@ -131,7 +131,7 @@ public final class FakeGuard implements LeaseGuard {
     public void dismiss() {
         synchronized (world) {
             living = 0;
-            boolean unused = markNoLease();
+            var _ = markNoLease();
         }
     }
 

@@ -176,7 +176,7 @@ final class LoopNode {
 
     /** Kills the server and keeps the agent running, as for a full volume. */
     void killServer() {
-        boolean unused = agent.orElseThrow().loop().killServer();
+        var _ = agent.orElseThrow().loop().killServer();
     }
 
     void close() {

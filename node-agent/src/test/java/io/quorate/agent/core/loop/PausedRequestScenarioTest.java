@@ -163,7 +163,7 @@ class PausedRequestScenarioTest {
         LoopNode node = cluster.node(new NodeId(name));
         pause();
         Gate held = node.server().holdAt(step);
-        var unused = node.order(request);
+        var _ = node.order(request);
         cluster.passUntil(SOON, "the server is down", held::isHolding);
         node.stopAgent();
         // Unlike a real clone, the simulated one stops the server only at its end.

@@ -256,7 +256,7 @@ class RandomScenarioTest {
     private void submit(ClusterCommand command) {
         Optional<NodeId> leader = cluster.logs().leader();
         if (leader.isPresent()) {
-            var unused = cluster.logs().log(leader.get()).propose(command, RECOVERY_TIMEOUT);
+            var _ = cluster.logs().log(leader.get()).propose(command, RECOVERY_TIMEOUT);
         }
     }
 

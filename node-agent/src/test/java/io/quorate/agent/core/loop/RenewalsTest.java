@@ -125,7 +125,7 @@ public class RenewalsTest {
     private void renewAfter(Duration time, ClusterSettings settings) {
         boot.advance(time);
         renewals.send(LEASE, settings, Optional.empty());
-        sent.get(sent.size() - 1).complete(new ProposalOutcome.Applied(sent.size()));
+        sent.getLast().complete(new ProposalOutcome.Applied(sent.size()));
     }
 
     @Test
@@ -262,7 +262,7 @@ public class RenewalsTest {
         for (int millis : new int[] {40, 70, 10}) {
             renewals.send(LEASE, SETTINGS, Optional.empty());
             boot.advance(Duration.ofMillis(millis));
-            sent.get(sent.size() - 1).complete(new ProposalOutcome.Applied(12));
+            sent.getLast().complete(new ProposalOutcome.Applied(12));
         }
         renewals.send(LEASE, SETTINGS, Optional.empty());
         boot.advance(Duration.ofSeconds(2));
@@ -494,7 +494,7 @@ public class RenewalsTest {
 
         @Override
         public void dismiss() {
-            boolean unused = markNoLease();
+            var _ = markNoLease();
         }
 
         @Override
@@ -504,7 +504,7 @@ public class RenewalsTest {
 
         @Override
         public Optional<Duration> armedUntil() {
-            return armed.isEmpty() ? Optional.empty() : Optional.of(armed.get(armed.size() - 1));
+            return armed.isEmpty() ? Optional.empty() : Optional.of(armed.getLast());
         }
     }
 }

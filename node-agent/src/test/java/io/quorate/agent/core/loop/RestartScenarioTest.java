@@ -102,7 +102,7 @@ class RestartScenarioTest {
     @Test
     void a_pool_that_never_drains_delays_neither_the_fencing_nor_the_failover() {
         Gate drain = cluster.board().connectPool();
-        var unused = cluster.a().order(ServerRequest.RESTART);
+        var _ = cluster.a().order(ServerRequest.RESTART);
         cluster.passUntil(SOON, "the pool drains", drain::isHolding);
 
         cluster.isolate(cluster.a());
@@ -128,7 +128,7 @@ class RestartScenarioTest {
     @Test
     void restart_action_is_aborted_when_another_node_has_taken_over() {
         Gate upgrade = cluster.a().server().holdAt(Step.ADMIT);
-        var unused = cluster.a().restart(() -> cluster.a().server().admitClients(SOON));
+        var _ = cluster.a().restart(() -> cluster.a().server().admitClients(SOON));
         cluster.passUntil(SOON, "node-a is upgraded", upgrade::isHolding);
         cluster.isolate(cluster.a());
         cluster.passUntil(LoopCluster.LEASE.multipliedBy(2), "another serves", () -> cluster.isServedIn(2));
@@ -225,7 +225,7 @@ class RestartScenarioTest {
     @Test
     void restart_does_not_start_a_server_that_was_stopped_in_the_meantime() {
         Gate start = cluster.b().server().holdAt(Step.START);
-        var unused = cluster.b().order(ServerRequest.RESTART);
+        var _ = cluster.b().order(ServerRequest.RESTART);
         cluster.passUntil(SOON, "node-b is about to start", start::isHolding);
 
         cluster.b().killServer();

@@ -242,7 +242,7 @@ final class SafetyCheck implements ServerEvents {
     }
 
     private Tenure tenure(NodeId node) {
-        return tenures.computeIfAbsent(node, unused -> new Tenure());
+        return tenures.computeIfAbsent(node, _ -> new Tenure());
     }
 
     private void require(boolean holds, String violation) {
@@ -289,7 +289,7 @@ final class SafetyCheck implements ServerEvents {
         }
 
         boolean isSameAs(Tenure other) {
-            return identity == other.identity;
+            return identity.equals(other.identity);
         }
 
         Tenure boundBy(Duration latest) {

@@ -154,7 +154,7 @@ class StopScenarioTest {
     @Test
     void a_clone_is_aborted_and_the_previous_data_is_not_started() {
         Gate clone = cluster.b().server().holdAt(Step.CLONE);
-        var unused = cluster.b().order(ServerRequest.REINIT);
+        var _ = cluster.b().order(ServerRequest.REINIT);
         cluster.passUntil(SOON, "node-b is cloned", clone::isHolding);
 
         CompletableFuture<Void> stopped = cluster.b().stop(LIMIT, messages);
@@ -168,7 +168,7 @@ class StopScenarioTest {
     @Test
     void the_task_of_a_restart_is_aborted_and_another_node_takes_over() {
         Gate upgrade = cluster.a().server().holdAt(Step.ADMIT);
-        var unused = cluster.a().restart(() -> cluster.a().server().admitClients(SOON));
+        var _ = cluster.a().restart(() -> cluster.a().server().admitClients(SOON));
         cluster.passUntil(SOON, "node-a is upgraded", upgrade::isHolding);
 
         CompletableFuture<Void> stopped = cluster.a().stop(LIMIT, messages);

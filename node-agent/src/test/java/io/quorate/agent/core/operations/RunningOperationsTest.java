@@ -79,7 +79,7 @@ final class RunningOperationsTest {
 
     @Test
     void a_conflicting_operation_does_not_start() throws Exception {
-        var unused = start(OperationKind.RESTORE);
+        var _ = start(OperationKind.RESTORE);
 
         assertThat(failure(start(OperationKind.UPGRADE))).contains("the restore on", "anna", "operations cancel");
         assertThat(operations.list()).hasSize(1);

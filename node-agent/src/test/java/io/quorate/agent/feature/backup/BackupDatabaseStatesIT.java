@@ -76,7 +76,7 @@ class BackupDatabaseStatesIT {
     }
 
     private void backUp() throws IOException, InterruptedException {
-        String unused = backups().createStanza(plan, LIMIT);
+        var _ = backups().createStanza(plan, LIMIT);
         assertThat(backups().runBackup(plan, Set.of(), Optional.of("full"), phase -> {}, LIMIT))
                 .isPresent();
     }

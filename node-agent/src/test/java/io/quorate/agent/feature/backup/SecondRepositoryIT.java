@@ -138,7 +138,7 @@ class SecondRepositoryIT {
         assertThat(server.backUp("full")).startsWith("created backup");
         Files.move(unmounted, offSite);
         Files.writeString(server.config, both);
-        String unused = server.archiveSegment();
+        var _ = server.archiveSegment();
 
         assertThat(server.inspect().gaps()).isEmpty();
         assertThat(inspect().gaps()).hasSize(1);
@@ -178,7 +178,7 @@ class SecondRepositoryIT {
             String file = server.primary
                     .query("SELECT pg_relation_filepath('after_backup')")
                     .get(0);
-            String unused = server.archiveSegment();
+            var _ = server.archiveSegment();
             store.stop();
 
             var host = server.servers.node(1);
@@ -197,7 +197,7 @@ class SecondRepositoryIT {
         assertThat(backUp(Optional.empty())).isPresent();
         assertThat(server.backUp("full")).startsWith("created backup");
         FileTree.remove(server.repository);
-        Path unused = server.directory("repository");
+        var _ = server.directory("repository");
 
         var host = server.servers.node(1);
         RestorePoint point = RestorePoint.of(first, "latest");

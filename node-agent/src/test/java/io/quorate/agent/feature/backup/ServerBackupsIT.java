@@ -73,7 +73,7 @@ class ServerBackupsIT {
         plan = plan(Map.of());
         archiving(a);
         serve(a);
-        String unused = backups(a).createStanza(plan, LIMIT);
+        var _ = backups(a).createStanza(plan, LIMIT);
         a.execute("CREATE TABLE t AS SELECT generate_series(1, 1000) AS id");
     }
 
@@ -305,7 +305,7 @@ class ServerBackupsIT {
 
         ServerArchive fed = a.upkeep().archive();
         fed.recordPrimaryMark(new WalPosition(new Timeline(2), new Lsn(1)));
-        List<String> unused = fed.poll(List.of(), LIMIT);
+        var _ = fed.poll(List.of(), LIMIT);
 
         assertThat(backUpIfDue()).as("no node has the first segment").isPresent();
         assertThat(backUpIfDue()).isEmpty();

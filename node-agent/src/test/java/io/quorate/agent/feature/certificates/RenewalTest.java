@@ -110,7 +110,7 @@ class RenewalTest {
 
         assertThat(names(pool)).isEqualTo(names(operator).replace("/operator/", "/pool/"));
         assertThat(renew(pool)).isEmpty();
-        var unused = agents.call(N1, agents.localOperator())
+        var _ = agents.call(N1, agents.localOperator())
                 .revokeAccess(RevokeAccessRequest.newBuilder()
                         .setName("pool1")
                         .setUnlisted(true)
@@ -129,7 +129,7 @@ class RenewalTest {
 
     @Test
     void an_operator_of_the_new_authority_obtains_a_pool_certificate_during_a_rotation() throws Exception {
-        var unused = agents.call(N1, agents.localOperator())
+        var _ = agents.call(N1, agents.localOperator())
                 .rotateAuthority(RotateAuthorityRequest.newBuilder()
                         .setGoal(RotateAuthorityRequest.Goal.GOAL_PREPARE)
                         .setRequestedBy("root")

@@ -64,7 +64,7 @@ class InheritedRulesIT {
         Files.writeString(a.settings().userHba().resolveSibling("staff"), "report");
         Files.writeString(a.settings().userHba(), OWN.replace("report", "@staff"));
         a.nodeSettings().apply(RESTRICTED, LIMIT);
-        List<String> unused = a.upkeep().reconcile(true, LIMIT);
+        var _ = a.upkeep().reconcile(true, LIMIT);
         b.done(b.server().cloneFrom(a.asUpstream(), LIMIT));
         Files.deleteIfExists(b.settings().userHba());
 

@@ -193,7 +193,7 @@ class ReleaseDataIT {
     void a_restart_of_detached_data_does_not_reuse_the_agents_start_options() throws IOException {
         long system = a.observe().systemIdentifier().orElseThrow();
         a.done(detachOperation().detach(LIMIT));
-        ProgramRun unused = a.runManually(
+        var _ = a.runManually(
                 "pg_ctl", "restart", "-w", "-D", a.settings().data().toString(), "-l", home() + "/by-hand.log");
 
         try (LocalPostgresServer next = nextAgent()) {

@@ -140,7 +140,7 @@ class SourceAccessIT {
         rules(NODES + "scram-sha-256");
         assertThat(problems(state)).contains("access_wider_than_source", "the staff");
 
-        List<String> unused = node.upkeep().reconcile(false, LIMIT);
+        var _ = node.upkeep().reconcile(false, LIMIT);
         node.done(node.server().stopFast(LIMIT));
         node.done(node.restartAgent().startFenced(LIMIT));
         servers.promote(node, 5);

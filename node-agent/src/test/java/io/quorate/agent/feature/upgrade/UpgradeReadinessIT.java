@@ -7,7 +7,6 @@ import io.quorate.agent.feature.upgrade.model.Findings;
 import io.quorate.agent.feature.upgrade.model.MajorUpgrade;
 import io.quorate.agent.feature.upgrade.model.Replacement;
 import io.quorate.agent.postgres.archive.BackedUpServer;
-import io.quorate.agent.postgres.local.LocalPostgresServer;
 import io.quorate.agent.postgres.local.PostgresBinaries;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
@@ -66,7 +65,7 @@ class UpgradeReadinessIT {
             }
         }
         for (TestServer node : List.of(a, b)) {
-            LocalPostgresServer unused = node.restartAgent(1L << 30, binaries(from));
+            var _ = node.restartAgent(1L << 30, binaries(from));
         }
     }
 
@@ -281,7 +280,7 @@ class UpgradeReadinessIT {
         long old = Long.parseLong(
                 a.query("SELECT system_identifier FROM pg_control_system()").get(0));
         Replacement back = new Replacement.Rollback(old, false, true);
-        Findings unused = upgrade();
+        var _ = upgrade();
         assertThat(obstaclesOf(restore, true)).isEmpty();
 
         // Restored data gets the current postgresql.auto.conf, whereas retained data has its own.
@@ -301,7 +300,7 @@ class UpgradeReadinessIT {
     }
 
     private String backupLabel() throws IOException, InterruptedException {
-        String unused = backedUp.backUp("full");
+        var _ = backedUp.backUp("full");
         return backedUp.list().get(0).label();
     }
 

@@ -167,7 +167,7 @@ class CallerGateTest {
         ClientCall<ProbeRequest, ProbeReply> call =
                 open(n2::dial).newCall(PeerServiceGrpc.getProbeMethod(), CallOptions.DEFAULT);
 
-        ProbeReply unused = ClientCalls.futureUnaryCall(call, ProbeRequest.getDefaultInstance())
+        var _ = ClientCalls.futureUnaryCall(call, ProbeRequest.getDefaultInstance())
                 .get(10, TimeUnit.SECONDS);
 
         assertThat(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION))

@@ -14,7 +14,9 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
-import io.netty.channel.nio.NioEventLoopGroup;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import io.quorate.agent.api.grpc.ApiServer;
 import io.quorate.agent.api.grpc.QueryForwarder;
@@ -58,7 +60,7 @@ class SocketGateTest {
     private static final String SELF = "n1:7401";
     private static final int MORE_THAN_ALL_THREADS = 16;
 
-    private final NioEventLoopGroup threads = new NioEventLoopGroup(1);
+    private final EventLoopGroup threads = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     private final Semaphore hanging = new Semaphore(0);
 
     @TempDir
@@ -213,7 +215,7 @@ class SocketGateTest {
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
         try {
             for (int i = 0; i < MORE_THAN_ALL_THREADS; i++) {
-                var unused = local.pause(PauseRequest.getDefaultInstance());
+                var _ = local.pause(PauseRequest.getDefaultInstance());
             }
             await().atMost(1, TimeUnit.MINUTES).until(hanging::hasQueuedThreads);
 

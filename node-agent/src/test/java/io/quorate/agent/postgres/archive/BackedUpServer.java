@@ -125,7 +125,7 @@ public final class BackedUpServer implements AutoCloseable {
 
     /** Waits until no file is left to archive. PostgreSQL pauses for a minute after three failures, so a new segment wakes it. */
     public void awaitArchiver() {
-        String unused = completeSegment();
+        var _ = completeSegment();
         servers.await(
                 () -> primary.query("SELECT name FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready'")
                         .isEmpty(),
@@ -141,7 +141,7 @@ public final class BackedUpServer implements AutoCloseable {
     private boolean isArchiveCaughtUp() {
         try {
             ServerArchive archive = upkeep().archive();
-            List<String> unused = archive.poll(List.of(), LIMIT);
+            var _ = archive.poll(List.of(), LIMIT);
             long timeline = Long.parseLong(
                     primary.query("SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)")
                             .get(0),

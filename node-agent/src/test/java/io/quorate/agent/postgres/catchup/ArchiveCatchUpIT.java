@@ -387,7 +387,7 @@ class ArchiveCatchUpIT {
     }
 
     private void configure(TestServer node, String command) {
-        Promotion last = history.get(history.size() - 1);
+        Promotion last = history.getLast();
         PostgresSettings settings =
                 new PostgresSettings(Map.of("standby.restore_command", command), List.of(), List.of());
         node.server()

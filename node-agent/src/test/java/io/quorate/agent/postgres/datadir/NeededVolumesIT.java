@@ -37,8 +37,7 @@ class NeededVolumesIT {
 
     @AfterEach
     void unmountAtEnd() throws IOException, InterruptedException {
-        int unused =
-                new ProcessBuilder("umount", "-q", point.toString()).start().waitFor();
+        var _ = new ProcessBuilder("umount", "-q", point.toString()).start().waitFor();
     }
 
     @Test

@@ -161,7 +161,7 @@ class FileFormatsIT {
         assertThat(control.fields()).containsEntry("WAL block size", String.valueOf(page.pageBytes()));
 
         List<WalRecord> records = records(PROMOTED, new Lsn(at));
-        WalRecord last = records.get(records.size() - 1);
+        WalRecord last = records.getLast();
         assertThat(ControlFile.checkpointTime(stopped)).contains(last.time());
         WalRecord.Header header = new WalRecord.Header(ByteBuffer.wrap(Files.readAllBytes(segment(PROMOTED, at)))
                 .slice((int) (at % SEGMENT), WalRecord.Header.BYTES_WITH_REDO));
@@ -306,7 +306,7 @@ class FileFormatsIT {
                 "pg_waldump",
                 "--timeline=" + timeline.number(),
                 "--start=" + records.get(0).start(),
-                "--end=" + records.get(records.size() - 1).end());
+                "--end=" + records.getLast().end());
     }
 
     private static Path segment(Timeline timeline, long address) {

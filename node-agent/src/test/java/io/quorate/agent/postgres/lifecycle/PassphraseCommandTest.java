@@ -57,7 +57,7 @@ class PassphraseCommandTest {
             PassphraseCommand command = new PassphraseCommand(server.toHandle(), NONE);
             for (int poll = 0; poll < 100 && server.isAlive(); poll++) {
                 command.killIfHung();
-                boolean unused = server.waitFor(100, TimeUnit.MILLISECONDS);
+                var _ = server.waitFor(100, TimeUnit.MILLISECONDS);
             }
             assertThat(server.isAlive()).isFalse();
             assertThat(server.exitValue()).isEqualTo(3);

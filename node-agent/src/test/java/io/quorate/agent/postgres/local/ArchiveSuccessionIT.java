@@ -170,7 +170,7 @@ class ArchiveSuccessionIT {
         ServerArchive archiving = b.upkeep().archive();
         awaitOwnHistory();
         reports = new ArchiveReports(List.of(), true);
-        List<String> unused = poll(archiving);
+        var _ = poll(archiving);
 
         reports = new ArchiveReports(List.of(archivedUpTo), false);
         awaitWhilePolling(archiving, () -> archiving.mark().isPresent() && isCompleteUpTo(5, archiving));
@@ -254,7 +254,7 @@ class ArchiveSuccessionIT {
     }
 
     /** The step that a promotion has reached when its node is lost. */
-    private enum Step {
+    enum Step {
         RESERVED,
         PLACEHOLDERS_WRITTEN,
         PROMOTED,
@@ -550,7 +550,7 @@ class ArchiveSuccessionIT {
     private void awaitWhilePolling(ServerArchive archiving, BooleanSupplier condition) {
         servers.await(
                 () -> {
-                    List<String> unused = poll(archiving);
+                    var _ = poll(archiving);
                     return condition.getAsBoolean();
                 },
                 () -> "archiving progresses: " + archiving.mark() + ", " + files(archive));

@@ -91,7 +91,7 @@ class EncryptionIT {
     void standbys_require_tls_and_channel_binding_when_the_upstream_accepts_tls() throws Exception {
         TestServer b = servers.node(1);
         ServerRepair upkeep = a.upkeep();
-        List<String> unused = upkeep.reconcile(true, LIMIT);
+        var _ = upkeep.reconcile(true, LIMIT);
         assertThat(upkeep.acceptsTls()).contains(true);
         try (StallingRelay relay = new StallingRelay(a.settings().port(), Long.MAX_VALUE)) {
             relay.dropNextConnection();
@@ -115,7 +115,7 @@ class EncryptionIT {
 
     @Test
     void sessions_with_the_upstream_use_chacha20_unless_the_server_lacks_it() throws Exception {
-        List<String> unused = a.upkeep().reconcile(true, LIMIT);
+        var _ = a.upkeep().reconcile(true, LIMIT);
         assertThat(cipherOfSession(a.asUpstream().withTls(true))).isEqualTo("TLS_CHACHA20_POLY1305_SHA256");
 
         createCertificate("mine.pem", "rsa:2048");
@@ -148,7 +148,7 @@ class EncryptionIT {
         startWith("ssl = off");
         servers.promote(a, 3);
         ServerRepair upkeep = a.upkeep();
-        List<String> unused = upkeep.reconcile(true, LIMIT);
+        var _ = upkeep.reconcile(true, LIMIT);
         assertThat(upkeep.acceptsTls()).contains(false);
 
         servers.makeStandby(b, a);
@@ -171,7 +171,7 @@ class EncryptionIT {
                 .contains("could not load server certificate file \"mine.pem\"", "this node's own certificate");
 
         createCertificate("mine.pem", "rsa:2048");
-        List<String> unused = a.upkeep().reconcile(false, LIMIT);
+        var _ = a.upkeep().reconcile(false, LIMIT);
 
         servers.await(
                 () -> show("ssl_cert_file").equals("mine.pem"),
@@ -248,7 +248,7 @@ class EncryptionIT {
         assertThat(a.server().problems()).singleElement().asString().contains(own());
 
         DurableFiles.ownedBy(FileOwner.of(a.settings().data())).write(file, content);
-        List<String> unused = a.upkeep().reconcile(false, LIMIT);
+        var _ = a.upkeep().reconcile(false, LIMIT);
         servers.await(
                 () -> show("ssl_cert_file").equals(own()),
                 () -> "the node's own certificate is in use again: "

@@ -208,7 +208,7 @@ class FenceIT {
                 assertThat(a.processes().killAll(LIMIT)).isTrue();
                 interrupted += fence.isRaised() ? 0 : 1;
                 if (startByHand().isSuccess()) {
-                    ProgramRun unused = a.runManually(
+                    var _ = a.runManually(
                             "pg_ctl", "promote", "-W", "-D", a.settings().data().toString());
                     servers.await(() -> a.processes().all().isEmpty(), () -> "the promotion by hand fails");
                 }

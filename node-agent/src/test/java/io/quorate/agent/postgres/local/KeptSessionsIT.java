@@ -48,7 +48,7 @@ class KeptSessionsIT {
         servers.makeStandby(b, a);
         b.execute("ALTER SYSTEM SET log_connections = on");
         b.execute("SELECT pg_reload_conf()");
-        List<String> unused = b.upkeep().reconcile(false, LIMIT);
+        var _ = b.upkeep().reconcile(false, LIMIT);
         assertThat(b.observe().process()).isEqualTo(ServerProcess.IN_RECOVERY);
     }
 

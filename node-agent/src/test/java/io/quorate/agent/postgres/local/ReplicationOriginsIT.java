@@ -28,7 +28,7 @@ class ReplicationOriginsIT {
             server.start("");
             server.primary.execute("SELECT pg_replication_origin_create('o' || i) FROM generate_series(1, 11) i");
             server.primary.execute("SELECT pg_replication_origin_advance(roname, '0/1') FROM pg_replication_origin");
-            String unused = server.backUp("full");
+            var _ = server.backUp("full");
 
             assertThat(server.verify()).contains(server.list().get(0).label());
         }

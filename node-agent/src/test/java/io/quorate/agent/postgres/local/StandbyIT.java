@@ -83,7 +83,7 @@ class StandbyIT {
             servers.await(() -> !b.observe().receiver().isStreaming(), servers::logs);
             long begin = System.nanoTime();
 
-            ActionResult<WalPosition> unused = b.server().stopReceiver(new Epoch(2), Duration.ofSeconds(3));
+            var _ = b.server().stopReceiver(new Epoch(2), Duration.ofSeconds(3));
 
             assertThat(Duration.ofNanos(System.nanoTime() - begin)).isGreaterThan(Duration.ofSeconds(1));
         } finally {

@@ -72,7 +72,7 @@ class SlowProcessIT {
         servers.makePrimary(a);
         servers.awaitCheckpointsAfterPromotions();
         a.done(a.server().checkpoint(TestServers.OPERATION_LIMIT));
-        var unused = sampler.scheduleWithFixedDelay(
+        var _ = sampler.scheduleWithFixedDelay(
                 () -> notes.addAll(
                         a.server().remarks().notes().stream().map(Remark::text).toList()),
                 0,
@@ -143,7 +143,7 @@ class SlowProcessIT {
         assertThat(a.failed(a.server().checkpoint(Duration.ofSeconds(2)))).contains("made no progress for 2 s");
         assertThat(a.failed(a.server().checkpoint(Duration.ofHours(1), () -> false)))
                 .contains("cancelled");
-        var unused = sampler.scheduleWithFixedDelay(this::holdConnectionBriefly, 0, 10, TimeUnit.MILLISECONDS);
+        var _ = sampler.scheduleWithFixedDelay(this::holdConnectionBriefly, 0, 10, TimeUnit.MILLISECONDS);
         assertThat(a.failed(a.server().shutDown(Duration.ofSeconds(2)))).contains("did not stop");
         assertThat(a.failed(a.server().shutDown(Duration.ofHours(1), () -> false)))
                 .contains("did not stop");
@@ -155,7 +155,7 @@ class SlowProcessIT {
         a.done(a.server()
                 .applySync(a.epoch(), new SyncSet(Set.of(new NodeId("node-b")), 1), TestServers.OPERATION_LIMIT));
         stopCheckpointer();
-        var unused = sampler.submit(() -> a.execute("SET synchronous_commit = on; CREATE TABLE waiting (id int)"));
+        var _ = sampler.submit(() -> a.execute("SET synchronous_commit = on; CREATE TABLE waiting (id int)"));
 
         assertThat(a.server().checkpoint(TestServers.OPERATION_LIMIT))
                 .isInstanceOfSatisfying(
@@ -169,7 +169,7 @@ class SlowProcessIT {
 
         stopCheckpointer();
         long postmaster = a.processes().postmaster().orElseThrow();
-        var unused = sampler.submit(() -> {
+        var _ = sampler.submit(() -> {
             servers.await(
                     () -> !a.query("SELECT query FROM pg_stat_activity WHERE query = 'CHECKPOINT' AND state = 'active'")
                             .isEmpty(),

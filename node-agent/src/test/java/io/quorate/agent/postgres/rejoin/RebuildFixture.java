@@ -79,7 +79,7 @@ abstract class RebuildFixture {
     ClusterView view() {
         NodeId holder = primary.settings().node();
         TestCluster cluster = TestCluster.healthy()
-                .lease(holder, history.get(history.size() - 1).timeline().number())
+                .lease(holder, history.getLast().timeline().number())
                 .reports(StatusBuilder.primary(holder.name()))
                 .reports(StatusBuilder.standby(standby.settings().node().name(), holder.name()));
         PostgresSettings settings = new PostgresSettings(parameters, List.of(), List.of());

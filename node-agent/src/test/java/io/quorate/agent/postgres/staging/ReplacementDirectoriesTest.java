@@ -294,7 +294,7 @@ class ReplacementDirectoriesTest {
         link(retained, directory.resolve("fast"));
         Files.delete(retained.resolve("pg_wal"));
         Files.createSymbolicLink(retained.resolve("pg_wal"), wal);
-        ReplacementDirectories unused = restore();
+        var _ = restore();
         Path incoming = Staging.RESTORE.incoming(context.files());
         link(incoming, directory.resolve("fast"));
         Files.delete(incoming.resolve("pg_wal"));

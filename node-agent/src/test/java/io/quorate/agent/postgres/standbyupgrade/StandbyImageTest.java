@@ -145,7 +145,7 @@ class StandbyImageTest {
 
     private Path unpack(byte[] image) throws IOException {
         Path fresh = Files.createDirectory(root.resolve("fresh" + unpacked++));
-        long unused = new ImageUnpacker(new ByteArrayInputStream(image), root.resolve("standby"), fresh, space())
+        var _ = new ImageUnpacker(new ByteArrayInputStream(image), root.resolve("standby"), fresh, space())
                 .unpack(PAGE);
         return fresh;
     }

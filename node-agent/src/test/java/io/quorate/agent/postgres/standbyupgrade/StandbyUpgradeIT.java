@@ -173,7 +173,7 @@ class StandbyUpgradeIT {
                         .hasSizeLessThan(2);
             }
         }
-        LocalPostgresServer unused = b.restartAgent(1L << 30, binaries);
+        var _ = b.restartAgent(1L << 30, binaries);
         rejoin(replacement);
 
         assertThat(tableInode()).isEqualTo(inode);
@@ -204,7 +204,7 @@ class StandbyUpgradeIT {
         startPrimary(17, 18);
         servers.makeStandby(b, a);
         b.done(b.server().stopFast(LIMIT));
-        String unused = b.server()
+        var _ = b.server()
                 .context()
                 .programs()
                 .output("pg_checksums", List.of("--disable", b.settings().data().toString()), Deadline.in(LIMIT));
@@ -269,7 +269,7 @@ class StandbyUpgradeIT {
         servers.makeStandby(b, a);
         DatabaseReplacement replacement = upgradePrimary();
         crashAt(Boundary.MARKER_SET, replacement);
-        LocalPostgresServer unused = b.restartAgent(1L << 30, binaries);
+        var _ = b.restartAgent(1L << 30, binaries);
         connect(replacement);
 
         b.done(reinit(
@@ -308,7 +308,7 @@ class StandbyUpgradeIT {
     }
 
     private void crashAt(Boundary boundary, DatabaseReplacement replacement) {
-        LocalPostgresServer unused = b.restartAgent(1L << 30, binaries, reached -> {
+        LocalPostgresServer _ = b.restartAgent(1L << 30, binaries, reached -> {
             if (reached == boundary) {
                 throw new IllegalStateException("the agent has crashed");
             }
@@ -325,7 +325,7 @@ class StandbyUpgradeIT {
             Files.createSymbolicLink(binaries, PostgresBinaries.ofVersion(String.valueOf(version)));
         }
         for (TestServer node : List.of(a, b)) {
-            LocalPostgresServer unused = node.restartAgent(1L << 30, binaries);
+            var _ = node.restartAgent(1L << 30, binaries);
         }
         a.done(a.server().initialise(LIMIT));
         a.done(a.server().startFenced(LIMIT));

@@ -93,7 +93,7 @@ class FileCopiesTest {
     }
 
     private Optional<String> damage(FileCopies copies) {
-        boolean unused = wal.stream().allMatch(copies::read);
+        boolean _ = wal.stream().allMatch(copies::read);
         return copies.damage();
     }
 }

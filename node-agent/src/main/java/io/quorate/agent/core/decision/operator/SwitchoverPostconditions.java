@@ -61,7 +61,7 @@ public record SwitchoverPostconditions(Set<NodeId> standbys) {
                                 && !now.streamsFromPrimary(node))
                         .map(node -> node + " is not streaming from " + primary.get() + ": " + why(now, node))
                         .forEach(missing::add);
-        return missing;
+        return List.copyOf(missing);
     }
 
     private static boolean mayAdmitClients(ClusterView now) {

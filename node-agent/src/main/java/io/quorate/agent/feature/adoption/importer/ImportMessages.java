@@ -49,7 +49,7 @@ final class ImportMessages {
     List<String> remarks() {
         return remarks.stream()
                 .sorted(Comparator.comparing((Remark remark) -> remark.entry().source())
-                        .thenComparing(remark -> remark.entry().line()))
+                        .thenComparingInt(remark -> remark.entry().line()))
                 .map(remark -> remark.entry().message(remark.sentence()))
                 .distinct()
                 .toList();

@@ -39,7 +39,7 @@ final class PatroniNode {
                         .flatMap(hosts -> listen(entry, hosts, Optional.empty()))
                         .ifPresent(address -> node.set(entry, "listen.http", address.toString())));
         // This is not needed, because peers specifies the address at which other nodes reach the agent.
-        Optional<Entry> unused = file.take("restapi.connect_address");
+        var _ = file.take("restapi.connect_address");
         certificate();
         tags();
     }

@@ -117,7 +117,7 @@ final class ArchiveContinuity {
         if (backups.isEmpty()) {
             return false;
         }
-        Backup newest = backups.get(backups.size() - 1);
+        Backup newest = backups.getLast();
         return missing.values().stream().anyMatch(gap -> gap.last() >= start(newest))
                 || missingHistories.stream()
                         .anyMatch(timeline -> timeline.isAfter(wal.timeline(history, start(newest))));

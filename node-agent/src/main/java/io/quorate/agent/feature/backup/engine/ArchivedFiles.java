@@ -188,7 +188,7 @@ final class ArchivedFiles implements AutoCloseable {
             }
             context.writer().writeForThisRun(empty.data().resolve("PG_VERSION"), version + "\n");
             context.writer().writeForThisRun(empty.control(), "");
-            String unused = context.programs()
+            var _ = context.programs()
                     .forMajorVersion(version, deadline)
                     .output(
                             "pg_resetwal",

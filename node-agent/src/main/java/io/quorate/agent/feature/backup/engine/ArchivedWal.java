@@ -52,7 +52,7 @@ final class ArchivedWal implements RepositoryListing.Visitor {
     }
 
     private void add(Timeline timeline, long number, Instant archived) {
-        NavigableMap<Long, Run> own = runs.computeIfAbsent(timeline, unused -> new TreeMap<>());
+        NavigableMap<Long, Run> own = runs.computeIfAbsent(timeline, _ -> new TreeMap<>());
         Map.Entry<Long, Run> before = own.floorEntry(number);
         if (before != null && before.getValue().last() >= number) {
             return;
@@ -110,8 +110,7 @@ final class ArchivedWal implements RepositoryListing.Visitor {
             long stop = run != null && isPresent ? run.getValue().last() + 1 : following != null ? following : limit;
             stop = Math.max(next + 1, Math.min(stop, limit));
             if (!isPresent) {
-                boolean continues =
-                        !missing.isEmpty() && missing.get(missing.size() - 1).last() == next - 1;
+                boolean continues = !missing.isEmpty() && missing.getLast().last() == next - 1;
                 missing.add(
                         new Range(continues ? missing.remove(missing.size() - 1).first() : next, stop - 1));
             }

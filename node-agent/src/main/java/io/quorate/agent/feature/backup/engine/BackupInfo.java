@@ -143,7 +143,7 @@ public record BackupInfo(
 
     /** Returns the contents of the repository. The stanza must exist. */
     public RepositoryContents contents() {
-        return new RepositoryContents(backups, systems.get(systems.size() - 1), lastSegment);
+        return new RepositoryContents(backups, systems.getLast(), lastSegment);
     }
 
     public List<String> labels() {

@@ -244,6 +244,6 @@ public final class BackupPlanValidation {
                         .anyMatch(replacement -> systems.contains(replacement.before()));
         return systems.isEmpty() || own.isEmpty() || systems.contains(own.get()) || isOfEarlierData
                 ? Optional.empty()
-                : Optional.of(tool.foreignStanzaMessage(systems.get(systems.size() - 1)));
+                : Optional.of(tool.foreignStanzaMessage(systems.getLast()));
     }
 }

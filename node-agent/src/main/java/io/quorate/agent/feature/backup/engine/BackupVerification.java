@@ -74,7 +74,7 @@ public final class BackupVerification {
             throws VerificationNotPossible, InterruptedException {
         try {
             tool.requireReachable();
-            BackupInfo unused = tool.infoOfExistingStanza(deadline);
+            var _ = tool.infoOfExistingStanza(deadline);
         } catch (IOException | OperationFailed e) {
             throw new VerificationNotPossible(FailureText.of(e));
         }

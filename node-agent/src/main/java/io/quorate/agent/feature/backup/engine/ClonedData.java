@@ -58,7 +58,7 @@ public final class ClonedData {
         } finally {
             server.stopAndCleanUp();
         }
-        long unused = new NewIdentity(context.writer(), server.programs(deadline)).assignTo(files, deadline);
+        var _ = new NewIdentity(context.writer(), server.programs(deadline)).assignTo(files, deadline);
         return report;
     }
 

@@ -162,7 +162,7 @@ public final class Dumps {
     /** Records on this node that the cluster's subdirectory exists, if it does. May block on a network file system. */
     public void rememberDirectory() throws IOException {
         if (Files.isDirectory(clusterDirectory)) {
-            boolean unused = context.writer().writeChanged(record(), clusterDirectory + "\n");
+            var _ = context.writer().writeChanged(record(), clusterDirectory + "\n");
         }
     }
 

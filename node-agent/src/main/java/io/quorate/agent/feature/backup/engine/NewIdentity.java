@@ -39,8 +39,7 @@ final class NewIdentity {
         long system = RestoreMark.systemIdentifier(
                 Instant.now(), ProcessHandle.current().pid());
         writer.write(files.control(), withSystemIdentifier(SmallFiles.readAllBytes(files.control()), system));
-        String unused =
-                programs.output("pg_resetwal", List.of("-D", files.data().toString()), deadline);
+        var _ = programs.output("pg_resetwal", List.of("-D", files.data().toString()), deadline);
         try (DirectoryStream<Path> histories = Files.newDirectoryStream(files.wal(), "*" + TimelineHistory.SUFFIX)) {
             for (Path history : histories) {
                 writer.delete(history);

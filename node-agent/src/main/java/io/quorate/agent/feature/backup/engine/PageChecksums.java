@@ -61,7 +61,7 @@ final class PageChecksums {
             read = reading.run();
         } catch (OperationFailed failure) {
             try {
-                String unused = verify(backup, deadline);
+                var _ = verify(backup, deadline);
             } catch (OperationFailed also) {
                 throw new OperationFailed(failure.getMessage() + "; " + also.getMessage());
             }

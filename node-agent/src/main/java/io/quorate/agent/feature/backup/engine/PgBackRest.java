@@ -186,7 +186,7 @@ public final class PgBackRest {
     /** Lists a directory of the repository recursively. */
     void list(String directory, RepositoryListing.Visitor visitor, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        Path unused = query(
+        Path _ = query(
                 "repo-ls",
                 List.of("--recurse", "--output=json", directory),
                 outputFile -> {
@@ -250,7 +250,7 @@ public final class PgBackRest {
             throws IOException, OperationFailed, InterruptedException {
         Map<String, List<String>> byHolder = new TreeMap<>();
         byHolder.put(restored.label(), new ArrayList<>(files));
-        Path unused = query(
+        Path _ = query(
                 "repo-get",
                 List.of(manifestOf(restored)),
                 manifest -> {

@@ -38,10 +38,10 @@ record RecoveryEnd(WalPosition position, String reason, Timeline started) {
         TimelineHistory history = histories
                 .newest()
                 .orElseThrow(() -> new OperationFailed("the recovery has not started a new timeline"));
-        Lsn end = history.forks().get(history.forks().size() - 1).lsn();
+        Lsn end = history.forks().getLast().lsn();
         List<String> lines =
                 histories.text(history.timeline()).orElse("").strip().lines().toList();
-        String[] fields = lines.get(lines.size() - 1).split("\t", 3);
+        String[] fields = lines.getLast().split("\t", 3);
         // The history file names the target timeline as the parent, whether or not recovery has reached it.
         WalReader<IOException> reader = new WalReader<>(
                 (address, page) -> {

@@ -130,8 +130,8 @@ final class RecoveryPlanner {
             throw noBackup(
                     all.isEmpty()
                             ? "the repository has no backups"
-                            : "backup " + all.get(all.size() - 1).label() + " ended later, at "
-                                    + all.get(all.size() - 1).end());
+                            : "backup " + all.getLast().label() + " ended later, at "
+                                    + all.getLast().end());
         }
         // After an undo, the newest backup before the target time can be of data that was no longer in use.
         List<OperationNotStarted> refusals = new ArrayList<>();

@@ -181,7 +181,7 @@ public final class RestoredData {
      */
     public Map<String, String> separate(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         Map<String, String> settings = server.isolation(server.programs(deadline), deadline);
-        long unused = new NewIdentity(context.writer(), server.programs(deadline)).assignTo(files, deadline);
+        var _ = new NewIdentity(context.writer(), server.programs(deadline)).assignTo(files, deadline);
         return settings;
     }
 
@@ -203,7 +203,7 @@ public final class RestoredData {
         Optional<Timeline> newest = Stream.concat(wal.histories().stream(), wal.timelines().stream())
                 .max(Comparator.naturalOrder());
         if (newest.isPresent()) {
-            List<Timeline> unused = histories.reserve(new Timeline(newest.get().number() + 1));
+            var _ = histories.reserve(new Timeline(newest.get().number() + 1));
         }
     }
 

@@ -399,7 +399,7 @@ final class ScratchServer {
 
     /** Stops the server cleanly. */
     void stop(Deadline deadline) throws OperationFailed, InterruptedException {
-        String unused = programs(deadline)
+        var _ = programs(deadline)
                 .output(
                         "pg_ctl",
                         List.of("stop", "-D", data.toString(), "-m", "fast", "-w", "-t", NO_TIMEOUT),
@@ -416,7 +416,7 @@ final class ScratchServer {
                 stopImmediately(Deadline.in(STOP_TIMEOUT));
             }
         } finally {
-            boolean unused = processes.killAll(STOP_TIMEOUT);
+            var _ = processes.killAll(STOP_TIMEOUT);
         }
         if (savedAutoConfig.isPresent() && Files.isDirectory(data)) {
             context.writer().write(data.resolve(ServerFiles.AUTO_CONFIG), RawText.bytes(savedAutoConfig.get()));
@@ -428,7 +428,7 @@ final class ScratchServer {
     /** Requests an immediate shutdown, which unlike a kill leaves no shared memory behind. */
     private void stopImmediately(Deadline deadline) throws IOException, InterruptedException {
         try {
-            ProgramRun unused = programs(deadline)
+            var _ = programs(deadline)
                     .run("pg_ctl", List.of("stop", "-D", data.toString(), "-m", "immediate", "-w"), deadline);
         } catch (OperationFailed e) {
             throw new IOException("could not stop the server on " + data + ": " + e.getMessage(), e);

@@ -15,7 +15,6 @@ import io.quorate.agent.postgres.rejoin.LinkedDirectories;
 import io.quorate.agent.postgres.rejoin.RetainedDirectories;
 import io.quorate.agent.postgres.slots.SlotFiles;
 import io.quorate.agent.postgres.wal.HistoryFiles;
-import io.quorate.consensus.model.Timeline;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -147,7 +146,7 @@ public final class SuppliedData {
                             .isShutDownAsPrimary();
             if (!isShutDown) {
                 // Unlike crash recovery, archive recovery follows the timelines that a standby has received.
-                List<Timeline> unused = new HistoryFiles(files.data())
+                var _ = new HistoryFiles(files.data())
                         .removeOrphans(server.programs(deadline)
                                 .controlData(files.data(), deadline)
                                 .checkpoint()

@@ -206,7 +206,7 @@ final class SystemWal implements AutoCloseable {
     Optional<WalRecord> first(Lineage lineage, Lsn from, Lsn until, Predicate<WalRecord> wanted)
             throws IOException, OperationFailed, InterruptedException {
         List<WalRecord> found = new ArrayList<>();
-        boolean unused = visit(lineage, from, until, record -> !(wanted.test(record) && found.add(record)));
+        boolean _ = visit(lineage, from, until, record -> !(wanted.test(record) && found.add(record)));
         return found.stream().findFirst();
     }
 
@@ -223,7 +223,7 @@ final class SystemWal implements AutoCloseable {
             List<WalRecord> found = new ArrayList<>();
             Lsn begin = new Lsn(Math.max(start, from.value()));
             Lsn end = new Lsn(Math.min(start + segmentBytes(), until.value()));
-            boolean unused = visit(lineage, begin, end, record -> {
+            boolean _ = visit(lineage, begin, end, record -> {
                 if (wanted.test(record)) {
                     found.clear();
                     found.add(record);

@@ -51,7 +51,7 @@ final class TimelineChoice {
             return wal.lineage(running.get());
         }
         List<Lineage> branches = branches();
-        Lineage newest = branches.get(branches.size() - 1);
+        Lineage newest = branches.getLast();
         for (Lineage other : branches.subList(0, branches.size() - 1)) {
             Optional<Instant> branched = replacedAt(other, newest);
             Optional<Instant> written = lastCommit(other, other.timeline());

@@ -31,7 +31,7 @@ final class WalFileNames {
         if (name.endsWith(TimelineHistory.SUFFIX)) {
             histories.add(name);
         } else if (SEGMENT.matcher(name).matches()) {
-            segments.computeIfAbsent(WalSegments.timeline(name), unused -> new NumberRanges(1))
+            segments.computeIfAbsent(WalSegments.timeline(name), _ -> new NumberRanges(1))
                     .add(HexFormat.fromHexDigitsToLong(name.substring(TIMELINE_DIGITS)));
         }
     }

@@ -94,7 +94,7 @@ public record DumpPlan(String directory, CronSchedule times, int daily, int week
             }
         }
         try {
-            CronSchedule unused = CronSchedule.parse(value(parameters, TIMES));
+            var _ = CronSchedule.parse(value(parameters, TIMES));
         } catch (IllegalArgumentException wrong) {
             found.add(TIMES + ": " + wrong.getMessage());
         }

@@ -108,7 +108,7 @@ public final class FreshRestore {
         CloneLayout unusedLayout = CloneLayout.of(context, List.of());
         Path staging = staging(context);
         if (Files.exists(staging)) {
-            boolean unused = new DataDirectoryProcesses(staging).killAll(KILL_TIMEOUT);
+            var _ = new DataDirectoryProcesses(staging).killAll(KILL_TIMEOUT);
             FileTree.remove(staging);
         }
         context.writer().makeDirectory(context.files().state());

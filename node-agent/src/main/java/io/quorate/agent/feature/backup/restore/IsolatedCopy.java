@@ -254,7 +254,7 @@ public final class IsolatedCopy {
                             + ": delete that directory yourself once no server uses it");
         }
         // An interrupted restore leaves pgBackRest running.
-        List<Long> unused = context.programs().killLeftOver();
+        var _ = context.programs().killLeftOver();
         for (Path data : List.of(context.files().data(), FreshRestore.staging(context))) {
             if (Files.isSymbolicLink(data)) {
                 throw new OperationFailed(data + " is a symbolic link, so it is not the data of the copy: remove it");

@@ -112,7 +112,7 @@ record RehearsedNode(ServerContext node, Map<String, String> tablespaces, long b
         int version = DataDirectoryProbe.majorVersion(node.files().data())
                 .orElseThrow(() -> new OperationFailed(
                         "could not read PG_VERSION in " + node.files().data()));
-        String unused = copy.programs().forMajorVersion(version, deadline).output("pg_basebackup", arguments, deadline);
+        var _ = copy.programs().forMajorVersion(version, deadline).output("pg_basebackup", arguments, deadline);
     }
 
     /** Returns the node's parameters, without those that connect it to other servers or to an archive. */

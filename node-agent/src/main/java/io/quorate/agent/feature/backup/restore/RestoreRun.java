@@ -140,7 +140,7 @@ public final class RestoreRun {
                 commitAfterTarget(session);
             } else if (!point.isLatest() && !(point.target() instanceof RecoveryTarget.BackupEnd)) {
                 // A restore point or an asynchronous commit may still be in the WAL buffers.
-                String unused = session.text("SELECT pg_switch_wal()");
+                var _ = session.text("SELECT pg_switch_wal()");
             }
             return session.rows("SELECT DISTINCT quote_ident(subname) FROM pg_subscription ORDER BY 1").stream()
                     .map(row -> "the publisher of subscription " + row.get(0).orElseThrow()
@@ -156,7 +156,7 @@ public final class RestoreRun {
      */
     private static void commitAfterTarget(ServerSession session) throws SQLException {
         try {
-            String unused = session.text("SELECT txid_current()");
+            var _ = session.text("SELECT txid_current()");
         } catch (SQLException e) {
             if (!AT_WRAPAROUND_LIMIT.equals(e.getSQLState())) {
                 throw e;

@@ -57,7 +57,7 @@ final class UpgradeCheckServer {
         context.writer().makeDirectory(files.data());
         context.writer().makeDirectory(files.state());
         context.writer().makeDirectory(files.socketDirectory());
-        String unused = programs.output(
+        var _ = programs.output(
                 "initdb",
                 List.of(
                         "--pgdata=" + files.data(),
@@ -177,7 +177,7 @@ final class UpgradeCheckServer {
     /** Stops the server. It tries pg_ctl first, because a killed server leaves its shared memory behind. */
     private void stop() throws OperationFailed, InterruptedException {
         if (processes.postmaster().isPresent()) {
-            ProgramRun unused = programs.run(
+            var _ = programs.run(
                     "pg_ctl",
                     List.of("stop", "-D", files.data().toString(), "-m", "immediate", "-w"),
                     Deadline.in(STOP_TIMEOUT));

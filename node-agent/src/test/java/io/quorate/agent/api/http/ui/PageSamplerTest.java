@@ -84,7 +84,7 @@ class PageSamplerTest {
         pass(6_000);
         decide(700);
         List<Long> numbers = new ArrayList<>();
-        for (long before = Long.MAX_VALUE; before > 201; before = numbers.get(numbers.size() - 1)) {
+        for (long before = Long.MAX_VALUE; before > 201; before = numbers.getLast()) {
             ObjectNode part = EventsDocument.of(model.state().decisions(), sampler.eventTimes, before);
             part.findValues("number").forEach(number -> numbers.add(number.asLong()));
             assertThat(part.toString()).hasSizeLessThan(40_000).contains("at_uptime_ms");

@@ -145,7 +145,7 @@ public final class TestCluster {
     }
 
     public TestCluster silentFor(NodeId node, Duration age) {
-        statuses.computeIfPresent(node, (unused, seen) -> new SeenStatus(seen.status(), age));
+        statuses.computeIfPresent(node, (_, seen) -> new SeenStatus(seen.status(), age));
         return this;
     }
 

@@ -37,7 +37,7 @@ final class SyncHistoryNode {
     }
 
     long timeline() {
-        return wal.get(wal.size() - 1).timeline();
+        return wal.getLast().timeline();
     }
 
     WalPosition position() {

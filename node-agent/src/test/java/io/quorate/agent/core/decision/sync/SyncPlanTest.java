@@ -201,7 +201,7 @@ class SyncPlanTest {
             SyncStep step = SyncPlan.next(world.view(wish));
             steps.add(step.accept(new StepText()));
             world = WALK.outcomes(world, wish).get(0);
-        } while (!steps.get(steps.size() - 1).equals("keep") && steps.size() < 2 * SyncWalk.MAX_STEPS);
+        } while (!steps.getLast().equals("keep") && steps.size() < 2 * SyncWalk.MAX_STEPS);
         return steps;
     }
 

@@ -453,7 +453,7 @@ class FreshRestoreIT {
         assertThat(origin.runManually("pg_ctl", "stop", "-D", data.toString()).isSuccess())
                 .isTrue();
 
-        long unused = new SuppliedData(context(), data).makeNew(Deadline.in(LIMIT));
+        var _ = new SuppliedData(context(), data).makeNew(Deadline.in(LIMIT));
 
         assertThat(data.resolve("postgresql.conf")).content().doesNotContain("An isolated copy");
         assertThat(data.resolve("pg_hba.conf")).hasSameTextualContentAs(origin.dataFile("pg_hba.conf"));

@@ -35,7 +35,7 @@ class RehearsalIT {
 
     @AfterEach
     void remove() throws IOException, InterruptedException {
-        var unused = copy.remove();
+        var _ = copy.remove();
         servers.close();
     }
 
