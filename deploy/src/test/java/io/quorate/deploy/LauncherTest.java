@@ -109,7 +109,7 @@ class LauncherTest {
     @Test
     void the_agent_uses_one_malloc_arena_unless_the_operator_sets_a_number() throws IOException {
         String javaHome = java("25.0.3");
-        Files.writeString(Path.of(javaHome, "bin/java"), "#!/bin/sh\necho \"[$MALLOC_ARENA_MAX] $1\"\n");
+        Files.writeString(Path.of(javaHome, "bin/java"), "#!/bin/sh\necho \"[$MALLOC_ARENA_MAX] $3\"\n");
         environment.put("JAVA_HOME", javaHome);
         assertThat(start("quorate-agent", "run").output())
                 .isEqualTo("[1] -Dquorate.launcher.variable=MALLOC_ARENA_MAX\n");

@@ -397,7 +397,8 @@ class VerifyPartsTest {
                 "--offlin=no | verify: invalid value \"--offlin=no\" for ARGUMENT: expected --all, --again, --part=TEXT, --list, --help, or a Maven option"
             })
     void an_invalid_option_is_refused_with_the_valid_options(String option, String answer) throws IOException {
-        Path mvn = Files.writeString(folder.resolve("mvn"), "#!/bin/sh\necho ' -o,--offline    Work offline'\n");
+        Path mvn = Files.writeString(
+                folder.resolve("mvn"), "#!/bin/sh\necho 'Apache Maven 3.10.3'\necho ' -o,--offline    Work offline'\n");
         Files.setPosixFilePermissions(mvn, PosixFilePermissions.fromString("rwxr-xr-x"));
         CommandRun run = CommandRun.of(
                 Map.of("PATH", folder + ":/usr/bin:/bin", "JAVA_HOME", System.getProperty("java.home")),

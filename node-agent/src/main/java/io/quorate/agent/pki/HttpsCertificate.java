@@ -37,8 +37,8 @@ public final class HttpsCertificate {
     /** Limits the memory that unauthenticated clients can occupy with resumable sessions. */
     private static final int MAX_SESSIONS = 200;
 
-    /** The OIDs of P-256, P-384 and P-521. Java can parse keys on other curves, but cannot sign with them. */
-    private static final Set<String> CURVES = Set.of("1.2.840.10045.3.1.7", "1.3.132.0.34", "1.3.132.0.35");
+    /** The names of P-256, P-384 and P-521. Java can parse keys on other curves, but cannot sign with them. */
+    private static final Set<String> CURVES = Set.of("secp256r1", "secp384r1", "secp521r1");
 
     /** Matches the start of an encrypted key in PKCS#8 format, or in a traditional format, which has headers. */
     private static final Pattern ENCRYPTED_KEY = Pattern.compile(

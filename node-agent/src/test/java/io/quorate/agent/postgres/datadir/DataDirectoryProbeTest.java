@@ -45,7 +45,7 @@ class DataDirectoryProbeTest {
     @Test
     void an_unreadable_directory_is_not_treated_as_missing() throws IOException {
         // This simulates a broken disk, which gives an error other than "no such file".
-        Files.writeString(data.resolve("global"), "no directory");
+        Files.createSymbolicLink(data.resolve("global"), Path.of("global"));
 
         assertThatThrownBy(this::state).isInstanceOf(IOException.class);
     }
