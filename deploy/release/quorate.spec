@@ -30,7 +30,7 @@ separately. A witness node only votes and does not need it.
 %package -n clusterctl
 Summary: Command-line client for Quorate PostgreSQL clusters
 AutoReqProv: no
-Requires: (java-25-headless or java-headless >= 1:25)
+Requires: java-25-headless
 Requires: bash, coreutils, findutils, grep, sed, util-linux
 Requires(post): coreutils
 

@@ -42,6 +42,11 @@ if [ -n "${JAVA_HOME:-}" ]; then
     java=$JAVA_HOME/bin/java
     [ -x "$java" ] || refuse "invalid value \"$JAVA_HOME\" for JAVA_HOME: expected the home directory of Java $oldest_java or later, but it has no bin/java"
     read_java_version
+    # The variable may date from a version of Quorate that ran on an older Java.
+    if [ "${java_major:-0}" -lt "$oldest_java" ] && recent_java=$(installed_java); then
+        java=$recent_java
+        read_java_version
+    fi
 elif ! { java=$(command -v java) && read_java_version && [ "${java_major:-0}" -ge "$oldest_java" ]; }; then
     # Installing a package's Java does not always make it the default.
     java=$(installed_java || command -v java) ||

@@ -356,6 +356,7 @@ class LauncherTest {
 
     @Test
     void rejects_an_older_java_and_states_the_required_version() throws IOException {
+        searchForJavaOnlyInTheTestFolder();
         for (String version : List.of("21.0.7", "1.8.0_392")) {
             environment.put("JAVA_HOME", java(version));
             for (String launcher : List.of("clusterctl", "quorate-agent")) {
@@ -368,11 +369,16 @@ class LauncherTest {
         }
     }
 
-    @Test
-    void an_installed_java_replaces_a_default_that_is_too_old() throws IOException {
+    private void searchForJavaOnlyInTheTestFolder() throws IOException {
         Path finder = home.resolve("libexec/find-java.sh");
         Files.writeString(finder, Files.readString(finder).replace("/usr/lib/jvm", folder.toString()));
-        environment.put("PATH", java("21.0.7") + "/bin:/usr/bin:/bin");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PATH, /bin:/usr/bin:/bin", "JAVA_HOME, ''"})
+    void an_installed_java_replaces_one_that_is_too_old(String variable, String suffix) throws IOException {
+        searchForJavaOnlyInTheTestFolder();
+        environment.put(variable, java("21.0.7") + suffix);
         assertThat(start("clusterctl").output()).contains("is version 21.0.7; Java 25 or later is required");
 
         java("25.0.3");
