@@ -117,12 +117,22 @@ class ReleasedClusterIT {
             JsonNode access = cluster.json("access", "list");
             assertThat(access.path("revocations")).hasToString("[]");
             assertThat(cluster.succeed("clusterctl", "member", "list")).containsPattern("n3 .* 70\\b");
-            assertThat(cluster.json("backup", "list").findValuesAsText("label")).contains(firstBackup, secondBackup);
+            assertBackups(cluster.json("backup", "list").findValuesAsText("label"), firstBackup, secondBackup);
             cluster.succeed("clusterctl", "backup", "verify");
 
             assertThat(cluster.releasedNames(Kind.JSON)).isSubsetOf(jsonFields(cluster));
             assertReleasedMetrics(cluster, List.of(10_841, 10_842, 10_843));
             assertReleasedRoutes(cluster, 10_841);
+        }
+    }
+
+    /** When the stored backups are a week old, the agent takes a new one at its start, and the first one expires. */
+    private static void assertBackups(List<String> labels, String first, String second) {
+        assertThat(labels).contains(second);
+        boolean hasNewFullBackup =
+                labels.stream().anyMatch(label -> label.endsWith("F") && label.compareTo(second) > 0);
+        if (!hasNewFullBackup) {
+            assertThat(labels).contains(first);
         }
     }
 

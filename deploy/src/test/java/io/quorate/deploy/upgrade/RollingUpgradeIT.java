@@ -136,7 +136,11 @@ class RollingUpgradeIT {
         try (BackupRepository repository = new BackupRepository(cluster)) {
             repository.turnOn();
             List<String> releasedBackups = repository.labels();
-            Path releasedCertificate = cluster.issueCertificate("n1", "alice");
+            // That release prints warnings about its class archive on Java 25, which issueCertificate would reject.
+            Path releasedCertificate = cluster.node("n1").resolve("alice.pem");
+            Path config = cluster.node("n1").resolve("quorate-agent.yaml");
+            cluster.agent(config, "access", "alice", "--file", releasedCertificate.toString())
+                    .checkedOutput();
             Incident upgrade = Incident.in(cluster, figures);
             try (InsertLoad load = upgrade.load()) {
                 upgrade.awaitRows("rows before", load);
