@@ -18,7 +18,7 @@ async function write(name, connectionString) {
   }
 }
 
-for (const argument of process.argv.slice(1)) {
+for (const argument of process.argv.slice(2)) {
   const separator = argument.indexOf("=");
   void write(argument.slice(0, separator), argument.slice(separator + 1));
 }
