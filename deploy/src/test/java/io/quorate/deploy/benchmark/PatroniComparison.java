@@ -360,11 +360,13 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
             return load.count() - before;
         }
 
-        /** Returns the write outage, which equals the length of the fault if the writes do not resume during it. */
+        /**
+         * Returns the time until a new insert commits, or the length of the fault if none does. An earlier insert does not
+         * count, because its response can still leave the host when the primary stops waiting for its standbys.
+         */
         double outageWithBlockedPort(String primary, InsertLoad load) {
             String rule = " INPUT -i eth0 -p tcp --dport " + NetworkedCluster.POSTGRES + " -j DROP";
             sleep(FAULT.dividedBy(3));
-            load.acknowledgements().resetGaps();
             cluster.network().iptables(primary, "-A" + rule);
             try {
                 long blocked = System.nanoTime();
@@ -372,7 +374,11 @@ record PatroniComparison(ComparedQuorate quorate, PatroniCluster patroni, Benchm
                         && load.acknowledgements().begunAfter(blocked).isEmpty()) {
                     sleep(SETTLED);
                 }
-                return (double) load.acknowledgements().longestGap().toMillis();
+                return (double) load.acknowledgements().begunAfter(blocked).stream()
+                        .map(answer -> Duration.ofNanos(answer.at() - blocked))
+                        .findFirst()
+                        .orElse(FAULT)
+                        .toMillis();
             } finally {
                 cluster.network().iptables(primary, "-D" + rule);
             }
