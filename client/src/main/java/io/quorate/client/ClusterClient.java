@@ -160,7 +160,8 @@ public final class ClusterClient implements AutoCloseable {
     /**
      * Returns the cluster status, querying all agents in parallel. The status has the source QUORUM if a majority
      * confirmed it. Otherwise it has the source PARTIAL, and is merged from what the reachable agents know. Endpoints
-     * that did not respond are listed among its problems.
+     * that did not respond are listed among its problems. If a majority responds but has no coordinator, the call
+     * waits up to two seconds for one.
      *
      * @return Done or Unreached
      */
@@ -177,7 +178,8 @@ public final class ClusterClient implements AutoCloseable {
      */
     public Outcome<ClusterStatus> status(Duration enough, Duration timeout) {
         channels.retryNow();
-        StatusSurvey.Result survey = new StatusSurvey(channels).run(endpoints, after(enough), after(timeout), GRACE);
+        StatusSurvey.Result survey =
+                new StatusSurvey(channels).runUntilConfirmed(endpoints, after(enough), after(timeout), GRACE);
         if (survey.answers().isEmpty()) {
             return survey.unreached();
         }
@@ -664,18 +666,8 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     private <Q, P> Outcome<P> queryBest(BestResponseQuery<Q, P> query, Q request, Duration timeout) {
-        Deadline deadline = after(timeout);
-        // The coordinator may not be among the configured endpoints, so a status survey finds it first. Without a
-        // majority, the survey waits for all agents, and only those that responded are queried.
         channels.retryNow();
-        StatusSurvey.Result survey =
-                new StatusSurvey(channels).run(endpoints, after(timeout.dividedBy(2)), deadline, Duration.ZERO);
-        if (survey.answers().isEmpty()) {
-            return survey.unreached();
-        }
-        List<Endpoint> answering =
-                survey.answers().stream().map(StatusSurvey.Answer::endpoint).toList();
-        return query.ask(request, channels, answering, deadline);
+        return query.run(request, channels, endpoints, after(timeout.dividedBy(2)), after(timeout));
     }
 
     private <Q, P> Outcome<P> command(MethodDescriptor<Q, P> method, Q request, Duration timeout) {

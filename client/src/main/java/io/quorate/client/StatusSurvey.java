@@ -4,6 +4,7 @@ import io.grpc.Deadline;
 import io.quorate.proto.v1.ClusterServiceGrpc;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.GetStatusRequest;
+import io.quorate.proto.v1.Member;
 import io.quorate.proto.v1.MemberStatus;
 import io.quorate.proto.v1.StatusSource;
 import java.time.Duration;
@@ -47,6 +48,24 @@ final class StatusSurvey {
     record Result(List<Answer> answers, List<Unresponsive> silent) {
         boolean isConfirmed() {
             return answers.stream().anyMatch(Answer::isConfirmed);
+        }
+
+        List<Endpoint> responders() {
+            return answers.stream().map(Answer::endpoint).toList();
+        }
+
+        /** Returns true if a majority of the voters that some response lists has responded itself. */
+        boolean hasMajority() {
+            List<String> names =
+                    answers.stream().map(each -> each.status().getAnsweredBy()).toList();
+            return answers.stream().anyMatch(answer -> {
+                List<String> voters = answer.status().getMembersList().stream()
+                        .map(MemberStatus::getMember)
+                        .filter(member -> !member.getNonVoting())
+                        .map(Member::getName)
+                        .toList();
+                return 2 * voters.stream().filter(names::contains).count() > voters.size();
+            });
         }
 
         /** Returns true if an endpoint merely timed out, and so may still respond. */
@@ -106,6 +125,17 @@ final class StatusSurvey {
             }
         }
         return result;
+    }
+
+    /** Runs the survey like {@link #run}, and repeats it if the coordinator may be changing. */
+    Result runUntilConfirmed(List<Endpoint> endpoints, Deadline enough, Deadline deadline, Duration grace) {
+        Result first = run(endpoints, enough, deadline, grace);
+        if (first.isConfirmed() || !first.hasMajority()) {
+            return first;
+        }
+        return CoordinatorChange.repeat(
+                        enough.minimum(deadline), end -> run(endpoints, end, deadline, grace), Result::isConfirmed)
+                .orElse(first);
     }
 
     /**
