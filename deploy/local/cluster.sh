@@ -203,7 +203,8 @@ take_data_node() {
 }
 
 primary_node() {
-    run_clusterctl -o json status 2>/dev/null | sed -n 's/.*"primary"[[:space:]]*:[[:space:]]*"\([^"]*\)".*/\1/p' | head -n 1 || true
+    # Agents that are starting can keep a small machine too busy for the default timeout.
+    run_clusterctl --timeout=10s -o json status | sed -n 's/.*"primary"[[:space:]]*:[[:space:]]*"\([^"]*\)".*/\1/p' | head -n 1 || true
 }
 
 # Without a process for each part: clusterctl waits for it.
