@@ -83,18 +83,9 @@ final class LinkWatch implements AutoCloseable {
         }
     }
 
-    /**
-     * Replaces the connections to the voter. The thread is interrupted first, because Ratis otherwise waits 3 s for the
-     * old connections to close.
-     */
     private void reconnect(RaftPeer voter) {
         LOG.atInfo().addKeyValue("voter", voter.getId()).log("a Raft voter is reachable again, reconnecting");
-        Thread.currentThread().interrupt();
-        try {
-            node.reconnect(voter);
-        } finally {
-            Thread.interrupted();
-        }
+        node.reconnect(voter);
     }
 
     /** Stops the thread without waiting for a probe that is in progress. */

@@ -21,6 +21,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.grpc.GrpcUtil;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.proto.RaftProtos;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
@@ -44,7 +45,9 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.StateMachine;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.apache.ratis.util.LifeCycle;
+import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -292,11 +295,48 @@ final class RaftNode implements AutoCloseable {
                 .toList();
     }
 
-    /** Closes the connections that this node has opened to the voter. The next message opens new connections. */
+    /** Returns the other voters except the leader. The list is empty unless this node is a voter that follows a leader. */
+    List<RaftPeer> fellowFollowers() {
+        Optional<NodeId> leader = otherLeader();
+        if (leader.isEmpty() || voters().stream().noneMatch(this::isSelf)) {
+            return List.of();
+        }
+        return otherVoters().stream()
+                .filter(voter -> !RaftNames.node(voter.getId()).equals(leader.get()))
+                .toList();
+    }
+
+    /**
+     * Waits for the voter's reply to a request that has no effect, and connects if necessary. The request is a pre-vote
+     * that claims an empty log, because a pre-vote that is granted would restart the voter's election timer.
+     */
+    void ping(RaftPeer voter) throws IOException {
+        try {
+            server.getServerRpc()
+                    .requestVote(RaftProtos.RequestVoteRequestProto.newBuilder()
+                            .setServerRequest(RaftProtos.RaftRpcRequestProto.newBuilder()
+                                    .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(group))
+                                    .setRequestorId(server.getId().toByteString())
+                                    .setReplyId(voter.getId().toByteString()))
+                            .setPreVote(true)
+                            .build());
+        } catch (StatusRuntimeException e) {
+            throw GrpcUtil.unwrapIOException(e);
+        }
+    }
+
+    /**
+     * Closes the connection that this node has opened to the voter. The next message opens a new one. The thread is
+     * interrupted first, because Ratis otherwise waits 3 s for the old connection to close.
+     */
     void reconnect(RaftPeer voter) {
-        server.getServerRpc()
-                .handleException(
-                        voter.getId(), new IOException("resetting the connection after a network partition"), true);
+        Thread.currentThread().interrupt();
+        try {
+            server.getServerRpc()
+                    .handleException(voter.getId(), new IOException("resetting the connection after a failure"), true);
+        } finally {
+            Thread.interrupted();
+        }
     }
 
     boolean isSelf(RaftPeer peer) {

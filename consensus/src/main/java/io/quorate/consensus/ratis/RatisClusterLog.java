@@ -46,6 +46,7 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
     private final VoterChanges voterChanges;
     private final FormatSnapshots formatSnapshots;
     private final LinkWatch links;
+    private final ElectionLinks electionLinks;
 
     private RatisClusterLog(RatisSettings settings, GrpcServices.Customizer network) throws LogStartException {
         LogEvents events = new Events();
@@ -63,6 +64,8 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
         formatSnapshots = new FormatSnapshots(node, submissions, storedFormat);
         links = new LinkWatch(node);
         links.start();
+        electionLinks = new ElectionLinks(node);
+        electionLinks.start();
         listener.start();
     }
 
@@ -158,6 +161,7 @@ public final class RatisClusterLog implements ClusterLog, LogStorage {
         failureReason.compareAndSet(null, "the Raft log is closed");
         submissions.close();
         links.close();
+        electionLinks.close();
         listener.close();
         node.close();
     }

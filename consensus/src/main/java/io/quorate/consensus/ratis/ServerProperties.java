@@ -106,6 +106,9 @@ final class ServerProperties {
     private static void transport(RaftProperties properties, RatisSettings settings) {
         GrpcConfigKeys.Server.setHost(properties, settings.listenHost());
         GrpcConfigKeys.Server.setPort(properties, settings.listenPort());
+        // By default, a new leader opens a second connection to each follower for heartbeats, and sends nothing more
+        // until that TLS handshake is complete.
+        GrpcConfigKeys.Server.setHeartbeatChannel(properties, false);
         GrpcConfigKeys.Server.setBossGroupSize(properties, 1);
         GrpcConfigKeys.Server.setWorkerGroupSize(properties, 2);
         GrpcConfigKeys.Client.setWorkerGroupSize(properties, 1);

@@ -46,6 +46,7 @@ final class PeerNetwork {
     private final Set<Link> partitioned = ConcurrentHashMap.newKeySet();
     private final Map<NodeId, Duration> delays = new ConcurrentHashMap<>();
     private final Map<NodeId, Hold> holds = new ConcurrentHashMap<>();
+    private final Map<Link, Set<SocketAddress>> connections = new ConcurrentHashMap<>();
     private final Map<Fault, Integer> injected = new ConcurrentHashMap<>();
     private final Queue<ServerCall<?, ?>> unanswered = new ConcurrentLinkedQueue<>();
     private final AtomicInteger installedSnapshots = new AtomicInteger();
@@ -86,6 +87,11 @@ final class PeerNetwork {
     /** Returns the number of accepted snapshot chunks. The snapshot of a small cluster state has one chunk. */
     int installedSnapshots() {
         return installedSnapshots.get();
+    }
+
+    /** Returns the number of TCP connections on which a request of the sender has ever reached the receiver. */
+    int connections(NodeId sender, NodeId receiver) {
+        return connections.getOrDefault(new Link(sender, receiver), Set.of()).size();
     }
 
     /** Partitions the two nodes from each other, in both directions. */
@@ -272,7 +278,11 @@ final class PeerNetwork {
         @Override
         public void onMessage(Q message) {
             LockSupport.parkNanos(delays.getOrDefault(receiver, Duration.ZERO).toNanos());
-            if (partitioned.contains(new Link(sender(message), receiver))) {
+            Link link = new Link(sender(message), receiver);
+            connections
+                    .computeIfAbsent(link, _ -> ConcurrentHashMap.newKeySet())
+                    .add(Objects.requireNonNull(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)));
+            if (partitioned.contains(link)) {
                 hasLost = true;
                 call.request(1);
             } else if (hasLost || injects(Fault.CUT_REQUEST)) {
