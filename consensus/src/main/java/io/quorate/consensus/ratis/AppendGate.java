@@ -88,10 +88,13 @@ final class AppendGate implements ServerInterceptor {
                 return;
             }
             CompletableFuture<?> reply = handle(request);
-            boolean isHeartbeat = request instanceof AppendEntriesRequestProto append && append.getEntriesCount() == 0;
-            CompletableFuture<?> due = isHeartbeat ? reply : answered.thenCompose(earlier -> reply);
-            answered = CompletableFuture.allOf(
-                    answered, due.whenComplete((value, failure) -> send(request, value, failure)));
+            if (request instanceof AppendEntriesRequestProto append && append.getEntriesCount() == 0) {
+                // Heartbeats stay out of the chain of replies, which would otherwise grow while the disk hangs.
+                var _ = reply.whenComplete((value, failure) -> send(request, value, failure));
+            } else {
+                answered = answered.thenCompose(earlier -> reply)
+                        .whenComplete((value, failure) -> send(request, value, failure));
+            }
         }
 
         private CompletableFuture<?> handle(Q request) {
@@ -128,7 +131,14 @@ final class AppendGate implements ServerInterceptor {
 
         @Override
         public void onCompleted() {
-            answered = answered.thenRun(replies::onCompleted);
+            answered = answered.thenRun(this::complete);
+        }
+
+        private synchronized void complete() {
+            if (!isClosed) {
+                isClosed = true;
+                replies.onCompleted();
+            }
         }
     }
 }

@@ -2,6 +2,8 @@ package io.quorate.consensus.ratis;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -15,11 +17,12 @@ import org.slf4j.LoggerFactory;
  * and the second election can end after the lease.
  */
 final class ElectionLinks implements AutoCloseable {
-    private static final Duration INTERVAL = Duration.ofSeconds(5);
+    static final Duration INTERVAL = Duration.ofSeconds(5);
 
     private static final Logger LOG = LoggerFactory.getLogger(ElectionLinks.class);
 
     private final RaftNode node;
+    private final Set<RaftPeer> failed = new HashSet<>();
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("log-election-links").daemon().factory());
 
@@ -35,10 +38,20 @@ final class ElectionLinks implements AutoCloseable {
     /** Catches all runtime exceptions, because an exception would silently cancel the scheduled task. */
     private void connectAll() {
         try {
-            node.fellowFollowers().forEach(this::connect);
+            failed.retainAll(node.otherVoters());
+            for (RaftPeer follower : node.fellowFollowers()) {
+                if (!thread.isShutdown() && isWorthTrying(follower)) {
+                    connect(follower);
+                }
+            }
         } catch (RuntimeException e) {
             LOG.atWarn().setCause(e).log("could not open the Raft connections to the other followers");
         }
+    }
+
+    /** A request that is stuck in a network partition would delay the votes behind it, so a separate socket goes first. */
+    private boolean isWorthTrying(RaftPeer follower) {
+        return !failed.contains(follower) || LinkWatch.probe(follower) == StalledLinks.ProbeResult.ACCEPTED;
     }
 
     /**
@@ -48,7 +61,9 @@ final class ElectionLinks implements AutoCloseable {
     private void connect(RaftPeer follower) {
         try {
             node.ping(follower);
+            failed.remove(follower);
         } catch (IOException e) {
+            failed.add(follower);
             LOG.atDebug().addKeyValue("voter", follower.getId()).setCause(e).log("a Raft follower did not respond");
             if (node.fellowFollowers().contains(follower)) {
                 node.reconnect(follower);

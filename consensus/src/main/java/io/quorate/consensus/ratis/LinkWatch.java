@@ -72,7 +72,7 @@ final class LinkWatch implements AutoCloseable {
         }
     }
 
-    private static StalledLinks.ProbeResult probe(RaftPeer voter) {
+    static StalledLinks.ProbeResult probe(RaftPeer voter) {
         try (Socket socket = new Socket(Proxy.NO_PROXY)) {
             socket.connect(HostName.socketAddress(voter.getAddress()), (int) PROBE_TIMEOUT.toMillis());
             return StalledLinks.ProbeResult.ACCEPTED;

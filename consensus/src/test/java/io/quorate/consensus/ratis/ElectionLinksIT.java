@@ -5,10 +5,12 @@ import static io.quorate.consensus.ratis.RatisNodes.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.quorate.consensus.log.Leadership;
 import io.quorate.consensus.model.NodeId;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,30 +37,37 @@ class ElectionLinksIT {
             NodeId leader = nodes.awaitLeader();
             NodeId one = nodes.other(leader);
             NodeId other = nodes.other(leader, one);
-            PeerNetwork network = nodes.network();
-            long term = nodes.log(leader).leadership().term();
-
-            // The first election may have connected them, but a restart closes the connections in both directions.
-            nodes.stop(other);
-            int toOther = network.connections(one, other) + 1;
-            int toOne = network.connections(other, one) + 1;
-            nodes.start(other);
-            await().atMost(TIMEOUT)
-                    .until(() ->
-                            network.connections(one, other) >= toOther && network.connections(other, one) >= toOne);
-            assertThat(nodes.log(leader).leadership().term())
-                    .as(nodes::describe)
-                    .isEqualTo(term);
-            List<Integer> before = List.of(network.connections(one, other), network.connections(other, one));
+            Supplier<List<Integer>> connections = () -> List.of(
+                    nodes.network().connections(one, other), nodes.network().connections(other, one));
+            List<Integer> before = await().atMost(TIMEOUT).until(connections::get, counts -> !counts.contains(0));
 
             nodes.stop(leader);
             nodes.apply(RENEWAL);
 
             await().during(TUNING.electionTimeoutMin())
                     .atMost(TUNING.electionTimeoutMin().multipliedBy(3))
-                    .untilAsserted(
-                            () -> assertThat(List.of(network.connections(one, other), network.connections(other, one)))
-                                    .isEqualTo(before));
+                    .untilAsserted(() -> assertThat(connections.get()).isEqualTo(before));
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void a_follower_connects_again_when_another_one_returns_from_an_outage() throws LogStartException {
+        try (RatisNodes nodes = RatisNodes.bootstrapped(root, TUNING)) {
+            NodeId leader = nodes.awaitLeader();
+            NodeId one = nodes.other(leader);
+            NodeId other = nodes.other(leader, one);
+            Leadership leadership = nodes.log(leader).leadership();
+            nodes.stop(other);
+            await().during(ElectionLinks.INTERVAL.multipliedBy(2))
+                    .atMost(TIMEOUT)
+                    .until(nodes.log(leader)::leadership, leadership::equals);
+            int before = nodes.network().connections(one, other);
+
+            nodes.start(other);
+
+            await().atMost(TIMEOUT).until(() -> nodes.network().connections(one, other) > before);
+            assertThat(nodes.log(leader).leadership()).as(nodes::describe).isEqualTo(leadership);
         }
     }
 }
