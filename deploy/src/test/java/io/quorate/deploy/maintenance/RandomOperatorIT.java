@@ -36,6 +36,7 @@ import java.util.PrimitiveIterator;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -272,8 +273,11 @@ class RandomOperatorIT {
         String role = cluster.awaitHealthy().role(node);
         AgentLog log = AgentLog.of(cluster.node(node));
 
-        overlap(cluster, line, fault, node, draws);
-        boolean isReported = fault.lasts() && repairOnceReported(cluster, load, words, fault, node, draws);
+        TypedCommand typed = overlap(cluster, line, fault, node, draws);
+        boolean isReported = isReportedDuring(typed, cluster, fault, node);
+        if (fault.lasts()) {
+            isReported |= repairOnceReported(cluster, load, words, fault, node, draws);
+        }
         recover(cluster, load, words, round);
 
         boolean tookEffect =
@@ -282,7 +286,7 @@ class RandomOperatorIT {
     }
 
     /** Injects the fault shortly before or after the command starts. A killed host either reboots at once or stays off. */
-    private void overlap(NetworkedCluster cluster, String line, HostFault fault, String node, Random draws)
+    private TypedCommand overlap(NetworkedCluster cluster, String line, HostFault fault, String node, Random draws)
             throws IOException {
         boolean isFaultFirst = draws.nextInt(3) == 0;
         TypedCommand command;
@@ -299,7 +303,24 @@ class RandomOperatorIT {
             startStoppedHosts(cluster);
         }
         pause(REPORT_VALIDITY);
-        finish(command);
+        return command;
+    }
+
+    /**
+     * Waits for the command, and returns true if the status has reported the fault meanwhile. A restart of the server ends
+     * some faults before the command does.
+     */
+    private boolean isReportedDuring(TypedCommand command, NetworkedCluster cluster, HostFault fault, String node) {
+        CompletableFuture<Boolean> finished =
+                CompletableFuture.supplyAsync(() -> finish(command), Thread.ofPlatform()::start);
+        boolean isReported = false;
+        while (fault.lasts() && !isReported && !finished.isDone()) {
+            isReported = fault.isReported(cluster.status(), node);
+            pause(Duration.ofSeconds(1));
+        }
+        finished.join();
+        System.out.printf("  reported during the command: %b%n", isReported);
+        return isReported;
     }
 
     /** Follows the hints under a lasting fault, and then repairs it. Returns true if the status has reported the fault. */
