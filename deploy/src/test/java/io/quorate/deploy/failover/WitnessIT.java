@@ -85,7 +85,9 @@ class WitnessIT {
                     now -> now.isQuorum() && now.state(WITNESS).equals("unreachable"));
             assertThat(degraded.problemsOf(WITNESS))
                     .anyMatch(problem -> problem.startsWith("the agent has not reported"));
-            assertThat(cluster.run("clusterctl", "status").exitCode()).isEqualTo(5);
+            // A client without a class archive can need more than the default timeout on a slow machine.
+            assertThat(cluster.run("clusterctl", "--timeout=30s", "status").exitCode())
+                    .isEqualTo(5);
             incident.awaitRows("rows without the witness", load);
             cluster.start(WITNESS);
             cluster.awaitHealthy(Incident.STREAMS);
