@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests when a TLC run can be skipped, using a copy of the real model. */
+/** Tests when a TLC run can be skipped. The tests that change files use a copy of the real model. */
 class ModelRecordTest {
     @TempDir
     Path folder;
@@ -29,6 +29,14 @@ class ModelRecordTest {
                 copied(real.testSources(), folder.resolve("judges")),
                 checker);
         copy.write(copy.inputs(), Map.of("Small.cfg", "holds"));
+    }
+
+    /** An outdated record would make every build run TLC, which takes several minutes. */
+    @Test
+    void the_committed_verdict_is_current() throws IOException {
+        assertThat(ProtocolModelIT.RECORD.isCurrent())
+                .as("verdict.txt matches its inputs; consensus/model/README.md says how to regenerate it")
+                .isTrue();
     }
 
     @Test

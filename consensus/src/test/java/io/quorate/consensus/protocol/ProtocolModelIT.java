@@ -177,8 +177,6 @@ class ProtocolModelIT {
                     .as("TLC is deterministic, so this record cannot have come from a TLC run")
                     .content()
                     .isEqualToNormalizingNewlines(ModelRecord.text(inputs, asExpected));
-        } else if (isComplete) {
-            log.warn("this verdict is not recorded, so every build runs TLC again: see consensus/model/README.md");
         }
     }
 
