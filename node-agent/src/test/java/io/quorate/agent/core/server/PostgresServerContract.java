@@ -33,7 +33,7 @@ public abstract class PostgresServerContract extends ServerContract {
         assertThat(seen.process()).isEqualTo(ServerProcess.IN_RECOVERY);
         assertThat(seen.position()).contains(position);
         assertThat(seen.receiver()).isEqualTo(ReceiverState.STOPPED);
-        assertThat(seen.isLocalReplayFinished()).isTrue();
+        servers.await(() -> observe(a()).isLocalReplayFinished(), () -> "a waits for WAL: " + a().observe());
         assertThat(seen.isFenceRaised()).isTrue();
         assertThat(seen.admitsClients()).isFalse();
         done(a().startFenced(LIMIT));

@@ -581,9 +581,7 @@ class SourceAccessIT {
         servers.await(
                 () -> node.query("SELECT to_regclass('ahead')::text").contains("ahead"),
                 () -> "the node overtakes the standby");
-        assertThat(node.done(node.server()
-                                .queryUpstream(
-                                        Upstream.ofSource(source, source.hosts().get(0), new Epoch(3)), LIMIT))
+        assertThat(node.queryUpstream(Upstream.ofSource(source, source.hosts().get(0), new Epoch(3)))
                         .reason())
                 .contains("is behind this node");
     }

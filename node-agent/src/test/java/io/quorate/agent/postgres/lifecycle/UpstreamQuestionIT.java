@@ -31,7 +31,6 @@ import org.junit.jupiter.api.Test;
 @Tag("rejoin")
 class UpstreamQuestionIT {
     private static final Duration LIMIT = TestServers.OPERATION_LIMIT;
-    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(10);
     private static final String PASSWORD = "ALTER ROLE quorate_replication PASSWORD ";
 
     private TestServers servers;
@@ -62,7 +61,7 @@ class UpstreamQuestionIT {
         a.execute(PASSWORD + "'another'");
         startWithoutStream();
 
-        UpstreamAnswer answer = ask(a.asUpstream());
+        UpstreamAnswer answer = b.queryUpstream(a.asUpstream());
 
         assertThat(answer.verdict()).isEqualTo(Verdict.NOT_KNOWN);
         assertThat(answer.reason())
@@ -79,7 +78,7 @@ class UpstreamQuestionIT {
             assertThat(taken.count()).isEqualTo(10);
             startWithoutStream();
 
-            UpstreamAnswer answer = ask(a.asUpstream());
+            UpstreamAnswer answer = b.queryUpstream(a.asUpstream());
 
             assertThat(answer.verdict()).isEqualTo(Verdict.NOT_KNOWN);
             assertThat(answer.reason()).contains("max_wal_senders", "pg_stat_replication");
@@ -92,7 +91,7 @@ class UpstreamQuestionIT {
     void a_name_that_does_not_resolve_is_named() {
         Upstream nowhere = new Upstream(a.settings().node(), "no-such-host.invalid", 1, a.epoch());
 
-        assertThat(ask(nowhere).reason()).contains("no-such-host.invalid", "could not be resolved");
+        assertThat(b.queryUpstream(nowhere).reason()).contains("no-such-host.invalid", "could not be resolved");
     }
 
     @Tag("slow")
@@ -102,7 +101,7 @@ class UpstreamQuestionIT {
         a.query("SELECT pg_drop_replication_slot('quorate_node_b')::text");
         startWithoutStream();
 
-        UpstreamAnswer answer = ask(a.asUpstream());
+        UpstreamAnswer answer = b.queryUpstream(a.asUpstream());
 
         assertThat(answer.verdict()).isEqualTo(Verdict.FITS);
         assertThat(answer.reason()).contains("replication slot \"quorate_node_b\" does not exist");
@@ -113,7 +112,7 @@ class UpstreamQuestionIT {
         stopStandbyAndRemoveItsWal();
         startWithoutStream();
 
-        UpstreamAnswer answer = ask(a.asUpstream());
+        UpstreamAnswer answer = b.queryUpstream(a.asUpstream());
 
         assertThat(answer.verdict()).isEqualTo(Verdict.WAL_GONE);
         assertThat(answer.reason()).contains("has already been removed");
@@ -156,7 +155,7 @@ class UpstreamQuestionIT {
         servers.await(
                 () -> b.observe().position().equals(a.observe().position()), () -> "b has all WAL: " + b.observe());
 
-        assertThat(ask(a.asUpstream()).verdict()).isEqualTo(Verdict.FITS);
+        assertThat(b.queryUpstream(a.asUpstream()).verdict()).isEqualTo(Verdict.FITS);
 
         b.done(b.server().stopFast(LIMIT));
         servers.startStandby(b, a);
@@ -172,15 +171,13 @@ class UpstreamQuestionIT {
         servers.promote(b, 4);
         a.done(a.server().startFenced(LIMIT));
 
-        UpstreamAnswer answer = a.done(a.server().queryUpstream(b.asUpstream(), QUERY_TIMEOUT));
+        UpstreamAnswer answer = a.queryUpstream(b.asUpstream());
 
         assertThat(answer.verdict()).isEqualTo(Verdict.DIVERGED);
         assertThat(answer.reason())
                 .contains("on timeline 2, which is not in the timeline history of node-b", "they diverged at");
         a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
-        assertThat(a.done(a.server().queryUpstream(b.asUpstream(), QUERY_TIMEOUT))
-                        .verdict())
-                .isEqualTo(Verdict.FITS);
+        assertThat(a.queryUpstream(b.asUpstream()).verdict()).isEqualTo(Verdict.FITS);
     }
 
     private void stopStandbyAndRemoveItsWal() {
@@ -191,10 +188,6 @@ class UpstreamQuestionIT {
             a.query("SELECT pg_switch_wal()::text");
             a.execute("CHECKPOINT");
         }
-    }
-
-    private UpstreamAnswer ask(Upstream upstream) {
-        return b.done(b.server().queryUpstream(upstream, QUERY_TIMEOUT));
     }
 
     private void startWithoutStream() {

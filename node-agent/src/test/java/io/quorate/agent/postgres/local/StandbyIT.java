@@ -56,7 +56,7 @@ class StandbyIT {
         ServerObservation fenced = a.observe();
         assertThat(fenced.process()).isEqualTo(ServerProcess.IN_RECOVERY);
         assertThat(fenced.isFenceRaised()).isTrue();
-        assertThat(fenced.isLocalReplayFinished()).isTrue();
+        servers.await(() -> a.observe().isLocalReplayFinished(), () -> "a waits for WAL: " + a.observe());
 
         Promoted promoted = servers.promote(a, 2);
 

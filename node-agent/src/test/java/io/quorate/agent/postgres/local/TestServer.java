@@ -1,9 +1,11 @@
 package io.quorate.agent.postgres.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.agent.core.fencing.StandingFence;
 import io.quorate.agent.core.observation.ServerObservation;
+import io.quorate.agent.core.observation.UpstreamAnswer;
 import io.quorate.agent.core.server.ActionResult;
 import io.quorate.agent.core.server.InitdbConfig;
 import io.quorate.agent.core.server.ResponseTimeouts;
@@ -111,6 +113,19 @@ public final class TestServer {
     /** Observes the server, and retries if it answers late. See {@link TestServers#observe}. */
     public ServerObservation observe() {
         return TestServers.observe(server);
+    }
+
+    /**
+     * Queries the upstream, and repeats the query as the agent does if the standby seemed to be replaying. An idle
+     * startup process wakes up every 100 ms to look for WAL, and reports no wait event during that time.
+     */
+    public UpstreamAnswer queryUpstream(Upstream upstream) {
+        return await().atMost(TestServers.OPERATION_LIMIT)
+                .pollDelay(Duration.ZERO)
+                .pollInSameThread()
+                .until(
+                        () -> done(server.queryUpstream(upstream, TestServers.OPERATION_LIMIT)),
+                        answer -> !answer.reason().contains("only after it has replayed its local WAL"));
     }
 
     public ServerConfig settings() {

@@ -203,8 +203,7 @@ class IncompleteRecordIT {
     }
 
     private Verdict verdict() {
-        return standby.done(standby.server().queryUpstream(successor.asUpstream(), LIMIT))
-                .verdict();
+        return standby.queryUpstream(successor.asUpstream()).verdict();
     }
 
     private void awaitOnStandby(String condition) {
