@@ -14,6 +14,11 @@
   <name>Quorate: node agent</name>
   <description>The agent that runs next to each PostgreSQL server, monitors it and manages its role.</description>
 
+  <properties>
+    <!-- The simulation takes the longest of the quick tests, and would leave a CPU idle if it ran last. -->
+    <surefire.runOrder>reversealphabetical</surefire.runOrder>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
@@ -193,7 +198,6 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <forkCount>4</forkCount>
-          <runOrder>reversealphabetical</runOrder>
         </configuration>
       </plugin>
     </plugins>

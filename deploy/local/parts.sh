@@ -57,7 +57,9 @@ parts_for_every_change() {
     local rest=-Dexcluded.integration-tests=slow,quick
     QUORATE_LOCAL_STYLE=here builds=yes goals='test-compile spotless:check' part "every change: style" -T2
     # With -Dit.test, the model would be checked even if it has not changed.
-    part "every change: components" -pl node-agent,client -am -Psample -Dincluded.unit-tests=lengthy -Dexcluded.unit-tests=slow "$rest"
+    # The alphabetical order starts NodeRulesExhaustiveTest early, which would otherwise run alone for minutes at the end.
+    part "every change: components" -pl node-agent,client -am -T2 -Psample -Dincluded.unit-tests=lengthy -Dexcluded.unit-tests=slow \
+        -Dsurefire.runOrder=alphabetical "$rest"
     part "every change: real nodes" "${only_real_nodes[@]}" "$rest"
     prepare=prepare_image part "every change: containers" "${only_containers[@]}" -Pchaos-smoke "$rest"
 }
