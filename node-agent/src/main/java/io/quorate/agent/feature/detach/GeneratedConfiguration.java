@@ -12,6 +12,7 @@ import io.quorate.agent.postgres.datadir.ConfigLine;
 import io.quorate.agent.postgres.datadir.ConfigText;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.fetch.RestoreCommand;
+import io.quorate.common.ClusterOption;
 import io.quorate.common.InheritedBackups;
 import io.quorate.consensus.model.PostgresSettings;
 import java.io.IOException;
@@ -31,12 +32,12 @@ record GeneratedConfiguration(ServerContext context, PostgresSettings settings) 
             "# Written when this server was detached from Quorate. You may edit this file.\n";
     private static final Set<String> ARCHIVING = Set.of("archive_command", "archive_mode");
 
-    /** Returns true for a cluster-wide setting that configures Quorate's backups, dumps or archive, not PostgreSQL. */
+    /** Returns true for a cluster-wide setting that configures Quorate, not PostgreSQL. */
     static boolean isBackupSetting(String name) {
         return name.startsWith(BackupPlan.PREFIX)
                 || name.startsWith(DumpPlan.PREFIX)
                 || name.equals(RestoreCommand.PARAMETER)
-                || name.equals(HbaText.WIDER_ACCESS_SETTING)
+                || ClusterOption.includes(name)
                 || name.equals(InheritedBackups.PARAMETER)
                 || name.equals(RepositoryTimeout.PARAMETER);
     }

@@ -5,6 +5,7 @@ import io.quorate.agent.core.decision.Wording;
 import io.quorate.agent.feature.backup.model.DumpPlan;
 import io.quorate.agent.postgres.backup.BackupPlan;
 import io.quorate.agent.postgres.config.ReplicationTimeouts;
+import io.quorate.common.ClusterOption;
 import io.quorate.common.SecretMask;
 import io.quorate.consensus.model.NodeId;
 import java.util.ArrayList;
@@ -40,6 +41,7 @@ final class IneffectiveParameters {
         wanted.forEach((name, value) -> {
             if (!value.equals(stored.get(name))) {
                 unknownBackupName(name).ifPresent(refusals::add);
+                ClusterOption.error(name, value).ifPresent(refusals::add);
                 AgentSettingNames.explain(name)
                         // An adopted server may have an application's variable with such a prefix.
                         .or(() -> stored.containsKey(name) ? Optional.empty() : explainPrefix(name))

@@ -8,6 +8,7 @@ import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.UpstreamConfig;
+import io.quorate.common.ClusterOption;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.host.FailureText;
 import io.quorate.common.host.HbaRule;
@@ -103,9 +104,7 @@ final class SourceAccess {
                 own.execute("SELECT pg_reload_conf()");
                 isReloadDue = false;
             }
-            boolean isWiderAllowed = settings.parameters()
-                    .getOrDefault(HbaText.WIDER_ACCESS_SETTING, "")
-                    .matches("(?i)on|true|yes|1");
+            boolean isWiderAllowed = ClusterOption.ALLOW_WIDER_ACCESS.isOn(settings.parameters());
             Optional<ServerRules> rules =
                     ServerRules.read(own, context.settings().superuser());
             if (state.isFollowing()) {

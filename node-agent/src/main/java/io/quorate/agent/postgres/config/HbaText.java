@@ -65,9 +65,6 @@ public final class HbaText {
     static final List<String> CLOSED =
             REJECT_ALL_RULES.stream().map(line -> line + "\n").toList();
 
-    /** The cluster-wide parameter with which the operator accepts rules that admit more clients than the source's. */
-    public static final String WIDER_ACCESS_SETTING = "standby.allow_wider_access";
-
     private static final String MAP = IdentLine.OWN_MAP;
 
     private static final String BEFORE_USER_LINES = LegacyText.HBA_USER_RULES_MARKER;
