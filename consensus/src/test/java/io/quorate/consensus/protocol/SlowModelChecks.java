@@ -31,7 +31,7 @@ public abstract class SlowModelChecks {
     private static final Duration LIMIT = Duration.ofMinutes(Integer.getInteger("model.minutes", 30));
 
     /** All models passed in the state that they had in this commit. */
-    private static final String LAST_RELEASE = "a04d9285";
+    private static final String LAST_RELEASE = "281157ee";
 
     private final Path module;
     private final String directory;

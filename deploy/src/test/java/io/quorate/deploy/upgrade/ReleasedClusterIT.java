@@ -97,9 +97,15 @@ class ReleasedClusterIT {
         assertOpens("65bcf0be", "20270101-081022F", "20270101-081040F");
     }
 
+    @Tag("slow")
     @Test
     void the_cluster_of_a04d9285_opens_with_its_policy_and_backups_and_keeps_its_interface() throws IOException {
         assertOpens("a04d9285", "20270104-062035F", "20270104-062059F");
+    }
+
+    @Test
+    void the_cluster_of_281157ee_opens_with_its_policy_and_backups_and_keeps_its_interface() throws IOException {
+        assertOpens("281157ee", "20270110-044744F", "20270110-044818F");
     }
 
     private static void assertOpens(String version, String firstBackup, String secondBackup) throws IOException {

@@ -15,7 +15,7 @@ import java.util.Objects;
  * name. Never remove a line: a name that was released must keep working.
  */
 final class ReleasedInterface {
-    private static final List<String> VERSIONS = List.of("d5d084c2", "136a7c00", "65bcf0be", "a04d9285");
+    private static final List<String> VERSIONS = List.of("d5d084c2", "136a7c00", "65bcf0be", "a04d9285", "281157ee");
 
     /** The first word of a line. */
     enum Kind {

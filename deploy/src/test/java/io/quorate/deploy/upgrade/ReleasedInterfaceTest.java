@@ -9,6 +9,7 @@ import io.quorate.deploy.manual.CommandModels;
 import io.quorate.deploy.upgrade.ReleasedInterface.Kind;
 import io.quorate.proto.v1.AddScheduledRequest;
 import io.quorate.proto.v1.DeclareDownRequest;
+import io.quorate.proto.v1.ExplainGapsRequest;
 import io.quorate.proto.v1.FoundCluster;
 import io.quorate.proto.v1.GetRetainedRequest;
 import io.quorate.proto.v1.GetStatusRequest;
@@ -44,6 +45,7 @@ class ReleasedInterfaceTest {
             GetRetainedRequest.getDescriptor().getFile(),
             NodeSlots.getDescriptor().getFile(),
             GetSupportDataRequest.getDescriptor().getFile(),
+            ExplainGapsRequest.getDescriptor().getFile(),
             PoolReport.getDescriptor().getFile());
 
     @Test

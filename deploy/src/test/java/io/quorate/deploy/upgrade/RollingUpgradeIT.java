@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Tag("upgrade")
 class RollingUpgradeIT {
-    private static final String LATEST_RELEASE = "a04d9285";
+    private static final String LATEST_RELEASE = "281157ee";
     private static final String RELEASE_WITHOUT_FAILOVER_SLOTS = "136a7c00";
     private static final String RELEASE_WITHOUT_POOL_ROLE = "65bcf0be";
     private static final String FIRST_RELEASE = "e4f5f91";
