@@ -220,6 +220,11 @@ public record ServerFiles(Path data, Path state) {
         return state.resolve("volumes");
     }
 
+    /** Returns the file that exists from a start with crash recovery until the next start after a clean shutdown. */
+    public Path crashRecovery() {
+        return state.resolve("crash_recovery");
+    }
+
     /** Returns the record of the known damage to table and index files. */
     public Path damage() {
         return state.resolve("damage.txt");

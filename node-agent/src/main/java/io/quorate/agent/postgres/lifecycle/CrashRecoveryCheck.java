@@ -52,6 +52,21 @@ final class CrashRecoveryCheck {
      * @throws CloneRequired if the data is that of an unfinished rewind
      */
     void run() throws IOException, CloneRequired, InterruptedException {
+        markDamage();
+        // A start without a minimum recovery point begins with crash recovery, after which the checkpointer may never
+        // advance that point.
+        if (control.recoveryEnd().isEmpty() && !control.isShutDownAsPrimary() && !hasBackupLabel()) {
+            context.writer().write(context.files().crashRecovery(), "");
+        } else if (control.isCleanlyShutDown() || hasBackupLabel()) {
+            context.writer().delete(context.files().crashRecovery());
+        }
+    }
+
+    private boolean hasBackupLabel() {
+        return Files.exists(data.resolve(BackupLabel.NAME));
+    }
+
+    private void markDamage() throws IOException, CloneRequired, InterruptedException {
         Optional<String> damage;
         try {
             damage = findDamage();
@@ -79,7 +94,7 @@ final class CrashRecoveryCheck {
 
     private Optional<String> findDamage() throws IOException, InterruptedException {
         // The WAL of a clone or a rewind was examined when the data was copied.
-        if (control.isCleanlyShutDown() || Files.exists(data.resolve(BackupLabel.NAME))) {
+        if (control.isCleanlyShutDown() || hasBackupLabel()) {
             return Optional.empty();
         }
         TimelineHistory history = context.history().newest().orElseGet(TimelineHistory::first);
@@ -95,7 +110,8 @@ final class CrashRecoveryCheck {
                 data, Files.getLastModifiedTime(firstSegment.get()).toInstant().minus(TIME_RESOLUTION));
         Lsn endOfFirstSegment = new Lsn(control.redo().value() | (control.walSegmentBytes() - 1));
         FileCopies copies = FileCopies.forCrashRecovery(control.recoveryEnd()
-                .filter(end -> control.isInRecovery())
+                .filter(end -> control.isInRecovery()
+                        && Files.notExists(context.files().crashRecovery()))
                 .map(WalPosition::lsn)
                 .orElse(new Lsn(Long.MAX_VALUE)));
         Lsn _ = wal.scan(control.redo(), record -> {

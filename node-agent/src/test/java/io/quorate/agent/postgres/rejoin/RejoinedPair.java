@@ -85,6 +85,10 @@ final class RejoinedPair implements AutoCloseable {
     }
 
     void awaitReplay(TestServer standby, TestServer primary) {
+        awaitReplay(servers, standby, primary);
+    }
+
+    static void awaitReplay(TestServers servers, TestServer standby, TestServer primary) {
         primary.execute("SELECT txid_current(), pg_logical_emit_message(true, 'test', '')");
         String replayed = "SELECT 1 WHERE pg_last_wal_replay_lsn() >= '"
                 + primary.query("SELECT pg_current_wal_flush_lsn()").get(0) + "'";
