@@ -548,6 +548,12 @@ public enum ProblemCode {
             "the agent cannot start PostgreSQL's programs",
             Hint.of(
                     "reinstall the package that the message points to; if the programs work by hand, run 'systemctl restart quorate-agent' on that node")),
+    SERVER_OUTDATED(
+            ProblemSeverity.NODE,
+            "this minor version of PostgreSQL can skip the wait for synchronous standbys after a start",
+            Hint.of(
+                    "install the latest minor version on all hosts, then run 'clusterctl restart --pending'",
+                    "clusterctl restart --pending")),
     DISK_LOW(ProblemSeverity.NODE, "disk space is low", Hints.DISK),
     DISK_CRITICAL(ProblemSeverity.NODE, "disk space is almost exhausted", Hints.DISK),
     STOPPED_FOR_DISK(

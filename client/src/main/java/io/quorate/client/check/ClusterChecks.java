@@ -122,14 +122,14 @@ final class ClusterChecks {
             String holder = status.getSync().getHolder();
             return standbys == 0
                     ? Judgement.ok(holder + " is the only node with data")
-                    : Judgement.warning(
+                    : Judgement.critical(
                             holder + " has no synchronous standby: newly acknowledged writes are not on any standby");
         }
         String text = "each commit is confirmed by " + actual + " of "
                 + status.getSync().getMembersCount() + " standbys";
         return actual >= wanted
                 ? Judgement.ok(text)
-                : Judgement.warning(text + ", but " + wanted + " confirmations are configured");
+                : Judgement.critical(text + ", but " + wanted + " confirmations are configured");
     }
 
     static Judgement pause(ClusterStatus status) {

@@ -112,7 +112,7 @@ class CheckRunnerTest {
         return Stream.of(
                 Arguments.of(
                         "sync",
-                        WARNING,
+                        CRITICAL,
                         "n1 has no synchronous standby: newly acknowledged writes are not on any standby",
                         Statuses.healthy().setSync(Statuses.sync(3, "n1"))),
                 Arguments.of(
@@ -125,7 +125,7 @@ class CheckRunnerTest {
                                 .removeMembers(1)),
                 Arguments.of(
                         "sync",
-                        WARNING,
+                        CRITICAL,
                         "each commit is confirmed by 1 of 2 standbys, but 2 confirmations are configured",
                         settings(Durability.DURABILITY_QUORUM, 2)),
                 Arguments.of(

@@ -1,11 +1,13 @@
 package io.quorate.common.status;
 
+import io.quorate.common.ProblemCode;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.HealthEffect;
 import io.quorate.proto.v1.HealthFinding;
 import io.quorate.proto.v1.MemberStatus;
 import io.quorate.proto.v1.NodeRole;
 import io.quorate.proto.v1.NodeStatus;
+import java.util.Comparator;
 import java.util.Optional;
 
 /**
@@ -82,7 +84,8 @@ public final class MemberHealth {
     private Optional<String> first(HealthEffect effect) {
         return status.getHealth().getFindingsList().stream()
                 .filter(finding -> finding.getEffect() == effect)
-                .findFirst()
+                // An outdated server can stay so for months, and must not hide a new warning.
+                .min(Comparator.comparing(finding -> ProblemCode.of(finding.getCode()) == ProblemCode.SERVER_OUTDATED))
                 .map(this::text);
     }
 

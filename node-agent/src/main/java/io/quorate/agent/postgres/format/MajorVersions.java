@@ -42,6 +42,23 @@ public final class MajorVersions {
         };
     }
 
+    /**
+     * Returns the minor version, such as {@code 15.13}, that a server with this {@code server_version_num} needs, or empty if it is
+     * recent enough. In earlier ones, a commit waits for no standby until the checkpointer has started.
+     */
+    public static Optional<String> requiredUpdate(int versionNumber) {
+        int major = versionNumber / 10_000;
+        int minimum = switch (major) {
+            case 13 -> 21;
+            case 14 -> 18;
+            case 15 -> 13;
+            case 16 -> 9;
+            case 17 -> 5;
+            default -> 0;
+        };
+        return versionNumber % 10_000 < minimum ? Optional.of(major + "." + minimum) : Optional.empty();
+    }
+
     /** Returns whether multixact members have 32-bit offsets, and so can run out. */
     public static boolean limitsMultixactMembers(int major) {
         return major < 19;

@@ -6,6 +6,7 @@ import io.quorate.agent.core.observation.HealthReport;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.ConfigFileBytes;
 import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.agent.postgres.session.HostFault;
 import io.quorate.agent.postgres.session.RefusedByServer;
 import io.quorate.agent.postgres.session.ServerSession;
@@ -32,7 +33,8 @@ public final class HealthProbe implements AutoCloseable {
 
     private static final String SERVER = "SELECT pg_is_in_recovery(), current_setting('ssl') = 'on', "
             + ConfigFileBytes.bytes("current_setting('ssl_cert_file')")
-            + ", (SELECT backend_type = 'client backend' FROM pg_stat_activity WHERE pid = pg_backend_pid())";
+            + ", (SELECT backend_type = 'client backend' FROM pg_stat_activity WHERE pid = pg_backend_pid()),"
+            + " current_setting('server_version_num')";
 
     private final ServerContext context;
     private final AccessCheck access;
@@ -125,6 +127,9 @@ public final class HealthProbe implements AutoCloseable {
         issues.addAll(fileIssues);
         hasAmpleSpace = new VolumeCheck(context).hasAmpleSpace();
         issues.addAll(hasAmpleSpace ? List.of() : new VolumeCheck(context).full());
+        MajorVersions.requiredUpdate((int) server.number(4))
+                .ifPresent(version ->
+                        issues.add(HealthCondition.SERVER_OUTDATED.issue(version + " or later is required")));
         return WraparoundCheck.run(session, isInRecovery, memberSegments).and(issues);
     }
 

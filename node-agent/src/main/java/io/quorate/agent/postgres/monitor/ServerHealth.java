@@ -177,7 +177,9 @@ public final class ServerHealth implements AutoCloseable {
 
     /** Returns true if nothing needs to be followed closely. Must be called by the polling thread. */
     public boolean isIdle() {
-        return probe.isIdle() && logins.isIdle() && report().issues().isEmpty();
+        return probe.isIdle()
+                && logins.isIdle()
+                && report().issues().stream().allMatch(issue -> issue.condition() == HealthCondition.SERVER_OUTDATED);
     }
 
     /**
