@@ -28,7 +28,7 @@ public enum Task {
     DISK_RESERVE("raft-space", 0.2, 1, WARN, "check the free disk space", START),
     AUTO_SWITCHOVER("auto-switchover", 1, 5, ERROR, "check whether a switchover is needed", PRIMARY),
     SLOTS("slots", 1, 5, WARN, "synchronize replication slots", START, SETTINGS, PRIMARY),
-    SERVER_EDITS("server-edits", 5, 5, WARN, "check the server for configuration changes"),
+    SERVER_EDITS("server-edits", 4, 4, WARN, "check the server for configuration changes"),
     SOURCE("source", 0.5, 2, WARN, "check the source", START),
     GUARD_TRIAL("guard-trial", 10, 600, WARN, "measure the guard's stop time"),
     LOAD("load-watch", 1, 4, WARN, "check the protection from PostgreSQL's load"),

@@ -24,7 +24,7 @@ import io.quorate.agent.postgres.repair.PreloadedLibraries;
 import io.quorate.agent.postgres.repair.RepairResult;
 import io.quorate.agent.postgres.repair.ServerTlsReconciler;
 import io.quorate.agent.postgres.repair.SessionWarnings;
-import io.quorate.agent.postgres.repair.SubscriptionWarnings;
+import io.quorate.agent.postgres.repair.SubscriptionDurability;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.slots.StandbySlots;
 import io.quorate.common.ProblemCode;
@@ -211,6 +211,9 @@ public final class ServerRepair {
         List<String> done = new ArrayList<>();
         try {
             boolean isInRecovery = session.isTrue("SELECT pg_is_in_recovery()");
+            if (isPromoted && !isInRecovery) {
+                new SubscriptionDurability(context).enforce(session);
+            }
             new PendingRestarts(context.programs(), context.files()).report(session, context.problems(), deadline);
             new ManagedFiles(context).writePassFile();
             context.problems().report(LIBRARIES, ProblemCode.LIBRARY_MISSING, missingLibraries(session));
@@ -234,6 +237,7 @@ public final class ServerRepair {
             ExternalPidFile.restore(session, context.files().data())
                     .map(this::log)
                     .ifPresent(done::add);
+            context.problems().takeRepairs().stream().map(this::log).forEach(done::add);
 
             isIdle = done.isEmpty() && acceptsTls().isPresent();
             return done;
@@ -258,7 +262,7 @@ public final class ServerRepair {
                 .report(
                         SUBSCRIPTIONS,
                         ProblemCode.SUBSCRIPTION_NOT_DURABLE,
-                        SubscriptionWarnings.check(context, session));
+                        new SubscriptionDurability(context).warnings(session));
         return kept.done().stream().map(this::logRepair).toList();
     }
 

@@ -9,9 +9,11 @@ import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -28,6 +30,7 @@ public final class Problems {
     private final Map<Remark, Deadline> pastNotes = new LinkedHashMap<>();
     private final Map<String, List<Remark>> notes = new TreeMap<>();
     private final Map<String, ProgressNote> inProgress = new TreeMap<>();
+    private final Set<String> repairs = new LinkedHashSet<>();
     private Optional<Remark> serverError = Optional.empty();
     private final Map<MissingData, Deadline> missingData = new LinkedHashMap<>();
     private boolean restartWaits;
@@ -67,6 +70,18 @@ public final class Problems {
     public synchronized List<MissingData> missingData() {
         missingData.values().removeIf(Deadline::hasPassed);
         return List.copyOf(missingData.keySet());
+    }
+
+    /** Keeps the description of a repair until the background task that writes the event log takes it. */
+    public synchronized void recordRepair(String description) {
+        repairs.add(description);
+    }
+
+    /** Returns the repairs that were recorded since the last call. */
+    public synchronized List<String> takeRepairs() {
+        List<String> taken = List.copyOf(repairs);
+        repairs.clear();
+        return taken;
     }
 
     /** Replaces the informational notes of a topic. */

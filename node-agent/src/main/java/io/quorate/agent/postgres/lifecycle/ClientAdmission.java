@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionObservation;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.repair.SubscriptionDurability;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.ServerSessions;
 import io.quorate.agent.postgres.session.UpstreamConfig;
@@ -51,7 +52,11 @@ public final class ClientAdmission {
     public void admit(ServerSession session, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
         new ForeignSettings(context).enforceMinimums(session);
-        new ReplicationTimeouts(context).setInRecovery(session.isTrue("SELECT pg_is_in_recovery()"));
+        boolean isInRecovery = session.isTrue("SELECT pg_is_in_recovery()");
+        new ReplicationTimeouts(context).setInRecovery(isInRecovery);
+        if (!isInRecovery) {
+            new SubscriptionDurability(context).enforce(session);
+        }
         context.userFiles().createIfMissing();
         var _ = new ClusterAuthRules(context).installRecorded(session);
         context.live().writeAdmission(true);

@@ -11,8 +11,6 @@ import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.ServerSessions;
-import io.quorate.consensus.model.ClusterState;
-import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.PermanentSlot;
 import io.quorate.consensus.model.PostgresSettings;
 import io.quorate.consensus.model.SettingsVersion;
@@ -491,41 +489,6 @@ class ServerUpkeepIT {
                 .startsWith("ALTER DATABASE appdb SET synchronous_commit = 'local' is in effect: ")
                 .endsWith("ALTER DATABASE appdb RESET synchronous_commit");
         assertThat(a.queryAsApplication("SHOW synchronous_commit")).containsExactly("local");
-    }
-
-    @Tag("slow")
-    @Test
-    void a_subscription_that_does_not_wait_for_standbys_is_reported_with_the_statement_that_fixes_it()
-            throws Exception {
-        a.execute("CREATE DATABASE \"odd db\"");
-        for (String name : List.of("\"It's\"", "disabled", "waits")) {
-            a.executeIn(
-                    "odd db",
-                    "CREATE SUBSCRIPTION " + name + " CONNECTION 'host=" + servers.root()
-                            + "' PUBLICATION p WITH (connect = false, slot_name = s)");
-        }
-        a.executeIn(
-                "odd db",
-                "ALTER SUBSCRIPTION waits SET (synchronous_commit = 'TRUE');"
-                        + " ALTER SUBSCRIPTION waits ENABLE; ALTER SUBSCRIPTION \"It's\" ENABLE");
-        String statement = "ALTER SUBSCRIPTION \"It's\" SET (synchronous_commit = on)";
-
-        reconcileIn(ClusterStates.healthy());
-        assertThat(a.server().problems()).isEmpty();
-        reconcileIn(ClusterStates.quorum(ClusterStates.healthy()));
-        assertThat(a.server().problems())
-                .singleElement()
-                .asString()
-                .endsWith("in database \"odd db\", run " + statement);
-
-        a.executeIn("odd db", statement);
-        assertThat(reconcile()).isEmpty();
-        assertThat(a.server().problems()).isEmpty();
-    }
-
-    private void reconcileIn(ClusterState state) throws IOException, InterruptedException {
-        a.server().context().cluster().set(state);
-        assertThat(reconcile()).isEmpty();
     }
 
     @Tag("slow")
