@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.deploy.harness.Acknowledgements;
 import io.quorate.deploy.harness.BackupRepository;
+import io.quorate.deploy.harness.DebianServer;
 import io.quorate.deploy.harness.ExternalProgram;
 import io.quorate.deploy.harness.FollowedPool;
 import io.quorate.deploy.harness.InsertLoad;
@@ -154,6 +155,64 @@ class UpgradeServerIT {
             cluster.start(primary);
             cluster.awaitHealthy(CLONES);
         }
+    }
+
+    @Test
+    void a_plain_subscription_of_15_misses_no_row_in_an_upgrade_and_a_failover_to_a_kept_standby() throws IOException {
+        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
+        link(fetch("15"), folder.resolve("15/bin"));
+        link(fetch("17"), folder.resolve("17/bin"));
+        Map<String, String> environment = new HashMap<>(BackupRepository.LONG_LEASE);
+        environment.put("QUORATE_POSTGRES_BINARIES", folder.resolve("15/bin").toString());
+        try (DebianServer publisher = DebianServer.make("wal_level = logical\n", "host all all 127.0.0.1/32 trust\n");
+                LocalCluster cluster = LocalCluster.up(3, environment)) {
+            String primary =
+                    cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT).primary().orElseThrow();
+            publisher.query("CREATE TABLE " + TABLE + " (id serial); CREATE PUBLICATION p FOR ALL TABLES");
+            sql(cluster, "CREATE TABLE " + TABLE + " (id int)");
+            sql(
+                    cluster,
+                    "CREATE SUBSCRIPTION feed CONNECTION 'host=127.0.0.1 user=postgres dbname=postgres port="
+                            + publisher.query("SHOW port") + "' PUBLICATION p");
+            cluster.awaitThat(
+                    "the agent reports the changed subscription",
+                    CLONES,
+                    () -> cluster.succeed("clusterctl", "--timeout=60", "events")
+                            .stdout()
+                            .contains("set synchronous_commit = on for subscription feed"));
+            publishAndAwait(publisher, cluster);
+
+            cluster.succeed("clusterctl", "upgrade-server", "--to", "17", "--link", "--keep-standbys", "--yes");
+            publishAndAwait(publisher, cluster);
+            cluster.awaitHealthy(CLONES);
+            List<String> standbys = cluster.dataNamesExcept(primary);
+            for (String standby : standbys) {
+                assertThat(cluster.node(standby).resolve("log/agent.log"))
+                        .content()
+                        .contains("without a clone");
+            }
+
+            cluster.crash(primary, "host");
+            cluster.await(
+                    "a standby takes over",
+                    CLONES,
+                    status -> status.primary().filter(standbys::contains).isPresent());
+            cluster.start(primary);
+            cluster.awaitHealthy(CLONES);
+            publishAndAwait(publisher, cluster);
+            assertThat(sql(cluster, "SELECT subsynccommit FROM pg_subscription"))
+                    .isEqualTo("on");
+        }
+    }
+
+    private static void publishAndAwait(DebianServer publisher, LocalCluster cluster) {
+        publisher.query("INSERT INTO " + TABLE + " SELECT FROM generate_series(1, 100)");
+        String summary = "SELECT count(*), sum(id) FROM " + TABLE;
+        String expected = publisher.query(summary);
+        cluster.awaitThat(
+                "the subscription has applied each row once",
+                CLONES,
+                () -> sql(cluster, summary).equals(expected));
     }
 
     @Test

@@ -1,16 +1,10 @@
 package io.quorate.agent.feature.upgrade;
 
-import io.quorate.agent.os.FileTree;
-import io.quorate.agent.os.ProgramRun;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
-import io.quorate.agent.postgres.datadir.Problems;
-import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.repair.OutputPlugins;
 import io.quorate.agent.postgres.session.ServerSession;
-import io.quorate.agent.postgres.session.ServerSessions;
-import io.quorate.agent.postgres.staging.UpgradeServerConfig;
 import io.quorate.consensus.model.Lsn;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -42,7 +36,7 @@ final class PendingChanges {
             + " FROM pg_logical_slot_get_changes('quorate_pending', NULL, 1000, 'include-xids', '0')";
 
     private final ServerContext context;
-    private final ServerFiles files;
+    private final UpgradeServer server;
 
     /**
      * Creates the step.
@@ -51,7 +45,7 @@ final class PendingChanges {
      */
     PendingChanges(ServerContext context, Path old) {
         this.context = context;
-        this.files = new ServerFiles(old, context.files().state().resolve("old"));
+        this.server = UpgradeServer.ofOldData(context, old);
     }
 
     /**
@@ -62,29 +56,24 @@ final class PendingChanges {
      */
     void skipOrRefuse(Lsn shutdown, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
         List<String> behind = new ArrayList<>();
-        start(deadline);
-        ServerSessions sessions = new ServerSessions(context.settings(), files, new Problems());
-        try (ServerSession session = sessions.openNew(deadline.atMost(STATEMENT))) {
-            for (List<Optional<String>> row : session.rows(BEHIND, shutdown.toString())) {
-                String slot = row.get(0).orElseThrow();
-                try (ServerSession database = sessions.open(row.get(1).orElseThrow(), deadline.atMost(STATEMENT))) {
-                    if (!advanceUnlessChanged(database, slot)) {
-                        behind.add(slot);
+        server.run("check the logical slots", deadline, sessions -> {
+            try (ServerSession session = sessions.openNew(deadline.atMost(STATEMENT))) {
+                for (List<Optional<String>> row : session.rows(BEHIND, shutdown.toString())) {
+                    String slot = row.get(0).orElseThrow();
+                    try (ServerSession database = sessions.open(row.get(1).orElseThrow(), deadline.atMost(STATEMENT))) {
+                        if (!advanceUnlessChanged(database, slot)) {
+                            behind.add(slot);
+                        }
+                    } catch (SQLException e) {
+                        LOG.atWarn()
+                                .addKeyValue("node", context.settings().node())
+                                .addKeyValue("slot", slot)
+                                .addKeyValue("reason", e.getMessage())
+                                .log("could not decode the unconfirmed WAL of a slot, so pg_upgrade may refuse it");
                     }
-                } catch (SQLException e) {
-                    LOG.atWarn()
-                            .addKeyValue("node", context.settings().node())
-                            .addKeyValue("slot", slot)
-                            .addKeyValue("reason", e.getMessage())
-                            .log("could not decode the unconfirmed WAL of a slot, so pg_upgrade may refuse it");
                 }
             }
-        } catch (SQLException e) {
-            throw new OperationFailed("could not read the logical replication slots", e);
-        } finally {
-            pgCtl(deadline, "stop", "-m", "fast");
-            FileTree.remove(files.state());
-        }
+        });
         if (!behind.isEmpty()) {
             throw new OperationFailed("the consumers of these logical slots have not confirmed all changes: "
                     + String.join(", ", behind) + ". Connect them, and repeat the upgrade when they have caught up."
@@ -109,36 +98,5 @@ final class PendingChanges {
         }
         session.rows("SELECT pg_replication_slot_advance(?, ?::pg_lsn)", slot, end);
         return true;
-    }
-
-    /** Starts the server as pg_upgrade does, in binary upgrade mode, which has no autovacuum. */
-    private void start(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
-        context.writer().makeDirectory(files.state());
-        context.writer().makeDirectory(files.socketDirectory());
-        pgCtl(
-                deadline,
-                "start",
-                "-l",
-                log().toString(),
-                "-o",
-                "-b -p " + context.settings().port() + " -c config_file='"
-                        + UpgradeServerConfig.oldServerConfig(context.files())
-                        + "' -c listen_addresses='' -c unix_socket_permissions=0700 -c unix_socket_directories='"
-                        + files.socketDirectory() + "' -c max_slot_wal_keep_size=-1");
-    }
-
-    private void pgCtl(Deadline deadline, String... action) throws OperationFailed, InterruptedException {
-        List<String> arguments = new ArrayList<>(List.of(action));
-        arguments.addAll(List.of("-D", files.data().toString(), "-w", "-t", "600"));
-        // Unlike the other ways to run pg_ctl, this one marks the server as a program that must not be left over.
-        ProgramRun run = context.programs().runIn(files.state(), "pg_ctl", arguments, deadline);
-        if (!run.isSuccess()) {
-            throw new OperationFailed("could not " + action[0]
-                    + " a temporary server to check the logical slots: pg_ctl " + run.summary() + "; see " + log());
-        }
-    }
-
-    private Path log() {
-        return files.state().resolve("server.log");
     }
 }

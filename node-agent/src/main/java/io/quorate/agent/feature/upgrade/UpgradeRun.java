@@ -131,11 +131,13 @@ public final class UpgradeRun extends ReplacementRun {
         fence.removePermanently();
         try {
             prepareLogicalSlots(deadline);
+            SubscriptionTransfer subscriptions = SubscriptionTransfer.read(context, old.data(), deadline);
             ProgramRun run = later.runIn(fresh, "pg_upgrade", arguments, deadline);
             List<String> errors = PgUpgradeErrors.of(run, fresh);
             if (!errors.isEmpty()) {
                 throw new OperationFailed(String.join("; ", errors));
             }
+            subscriptions.writeTo(UpgradeServer.ofNewData(context, later, fresh), deadline);
         } finally {
             try {
                 var _ = context.programs().killLeftOver();
@@ -180,8 +182,8 @@ public final class UpgradeRun extends ReplacementRun {
                 "--new-datadir=" + fresh,
                 "--username=" + context.settings().superuser(),
                 "--socketdir=" + context.files().socketDirectory(),
-                "--old-options=-c config_file='" + UpgradeServerConfig.oldServerConfig(context.files()) + "'",
-                "--new-options=-c config_file='" + UpgradeServerConfig.newServerConfig(context.files()) + "'",
+                "--old-options=" + UpgradeServerConfig.options(UpgradeServerConfig.oldServerConfig(context.files())),
+                "--new-options=" + UpgradeServerConfig.options(UpgradeServerConfig.newServerConfig(context.files())),
                 "--jobs=" + Math.min(MOST_JOBS, Runtime.getRuntime().availableProcessors())));
         if (order.isLinked()) {
             arguments.add("--link");

@@ -69,6 +69,11 @@ public final class MajorVersions {
         return oldVersion >= 17;
     }
 
+    /** Returns true if pg_upgrade keeps the tables and the position of the subscriptions of this version, and leaves them enabled. */
+    public static boolean upgradeKeepsSubscriptions(int oldVersion) {
+        return oldVersion >= 17;
+    }
+
     /** Returns true if this version can create logical slots while {@code wal_level} is {@code replica}. */
     public static boolean decodesAtReplicaLevel(int major) {
         return major >= 19;

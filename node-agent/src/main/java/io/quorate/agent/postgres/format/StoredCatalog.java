@@ -28,6 +28,7 @@ public final class StoredCatalog implements Catalog {
     private static final long PG_AUTHID = 1260;
     private static final long PG_DATABASE = 1262;
     private static final long PG_NAMESPACE = 2615;
+    private static final long PG_SUBSCRIPTION = 6100;
     private static final long HEAP_ACCESS_METHOD = 2;
     private static final String RELATION_MAP = "pg_filenode.map";
 
@@ -201,6 +202,11 @@ public final class StoredCatalog implements Catalog {
 
     private Path directory(long tablespace, Database database) {
         return new DatabaseDirectory(tablespace, database.oid()).in(data, versionDirectory);
+    }
+
+    /** Returns false if {@code pg_subscription} has no page. Its file is extended at once, even while a server is running. */
+    public static boolean mayHaveSubscriptions(Path data) throws IOException {
+        return Files.size(mappedFile(data.resolve("global"), PG_SUBSCRIPTION)) > 0;
     }
 
     private static Path mappedFile(Path directory, long catalog) throws IOException {

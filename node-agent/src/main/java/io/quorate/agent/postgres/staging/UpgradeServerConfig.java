@@ -55,6 +55,14 @@ public final class UpgradeServerConfig {
         return files.state().resolve("upgrade_new.conf");
     }
 
+    /**
+     * Returns the command-line options of a temporary server, which take precedence over postgresql.auto.conf. An apply
+     * worker would confirm changes to its publisher that may not reach the new data.
+     */
+    public static String options(Path config) {
+        return "-c config_file='" + config + "' -c max_logical_replication_workers=0";
+    }
+
     private static Path hba(ServerFiles files) {
         return files.state().resolve("upgrade_hba.conf");
     }
@@ -70,8 +78,6 @@ public final class UpgradeServerConfig {
         context.writer().write(hba, "local all all trust\n");
         StringBuilder newServerConfig = new StringBuilder("# Temporary configuration, used only during an upgrade.\n");
         newServerConfig.append(ConfigText.setting("hba_file", hba.toString()));
-        // An apply worker would confirm changes to its publisher that may not reach the new data.
-        newServerConfig.append(ConfigText.setting("max_logical_replication_workers", "0"));
         InitdbConfig.walSizesFor(WalSegments.segmentSize(present))
                 .forEach((name, value) -> newServerConfig.append(ConfigText.setting(name, value)));
         StringBuilder archive = new StringBuilder();

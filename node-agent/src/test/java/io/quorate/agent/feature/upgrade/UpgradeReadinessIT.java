@@ -137,14 +137,22 @@ class UpgradeReadinessIT {
     }
 
     /** Makes node-b a publisher. The table has no key, so a change that is applied twice shows too. */
-    private void subscribe() throws IOException {
+    private void publish() throws IOException {
         serve(b, "wal_level = logical\n");
         b.execute("CREATE TABLE feed AS SELECT 1 AS i; CREATE PUBLICATION p FOR TABLE feed");
         b.execute("CREATE ROLE feeder SUPERUSER LOGIN PASSWORD 'hidden'");
         a.execute("CREATE TABLE feed (i int)");
-        a.execute("CREATE SUBSCRIPTION \"it's\" CONNECTION 'host=127.0.0.1 port="
-                + b.settings().port()
-                + " dbname=postgres user=feeder password=hidden' PUBLICATION p WITH (slot_name = feed)");
+    }
+
+    private String createSubscription(String options) {
+        return "CREATE SUBSCRIPTION \"it's\" CONNECTION 'host=127.0.0.1 port="
+                + b.settings().port() + " dbname=postgres user=feeder password=hidden' PUBLICATION p WITH (" + options
+                + ")";
+    }
+
+    private void subscribe() throws IOException {
+        publish();
+        a.execute(createSubscription("slot_name = feed"));
         servers.await(
                 () -> a.query("SELECT srsubstate FROM pg_subscription_rel").equals(List.of("r")),
                 () -> "the table is copied");
@@ -157,36 +165,66 @@ class UpgradeReadinessIT {
     }
 
     @Test
-    void a_subscription_of_14_is_refused_until_it_is_disabled_and_the_printed_statements_lose_no_row()
+    void the_subscriptions_of_13_continue_by_themselves_after_an_abandoned_and_a_completed_upgrade()
             throws IOException {
-        install(14, 17);
+        install(13, 17);
         serve(a, "wal_retrieve_retry_interval = 100ms\n");
         subscribe();
+        a.execute("ALTER SYSTEM SET max_logical_replication_workers = 4");
         a.execute("CREATE UNLOGGED TABLE cache AS SELECT 1 AS i");
-        assertThat(obstacles(check(a, true))).contains("ALTER SUBSCRIPTION \"it's\" DISABLE");
-
-        a.execute("ALTER SUBSCRIPTION \"it's\" DISABLE");
-        servers.await(
-                () -> a.query("SELECT pid FROM pg_stat_subscription").equals(List.of("")), () -> "the worker exits");
+        a.execute("CREATE DATABASE \"odd db\"");
+        a.executeIn("odd db", "CREATE TABLE feed (i int)");
+        a.executeIn("odd db", createSubscription("slot_name = paused, copy_data = false, enabled = false"));
+        // This copy replaces the slot later, so that only the subscriber's position prevents duplicates.
+        b.execute("SELECT pg_copy_logical_replication_slot('feed', 'behind')");
         b.execute("INSERT INTO feed VALUES (3)");
-        Findings findings = upgrade();
-        b.execute("INSERT INTO feed VALUES (4)");
+        awaitRows("1 2 3");
+        long old = Long.parseLong(
+                a.query("SELECT system_identifier FROM pg_control_system()").get(0));
+        Replacement linked = new Replacement.Upgrade(target, true, false, true);
 
-        String remedy = warnings(findings, true);
-        assertThat(remedy).contains("pg_replication_origin_advance").doesNotContain("hidden");
-        for (String statement : remedy.lines().skip(1).toList()) {
-            a.execute(statement);
-            if (statement.endsWith("ENABLE;")
-                    && a.query("SELECT 1 FROM pg_subscription_rel").isEmpty()) {
-                // An operator is slow enough for the worker to start before the tables are known.
-                servers.await(
-                        () -> a.log().contains("quorate_no_such_slot\" does not exist"), () -> "the worker has tried");
-            }
-        }
+        Findings abandoned = prepare(a, linked, false);
+        assertThat(abandoned.obstacles()).isEmpty();
+        a.done(a.server().stopFast(LIMIT));
+        b.execute("INSERT INTO feed VALUES (4)");
+        var _ = a.done(a.upgrade().execute(linked, abandoned, LIMIT));
+        a.done(a.upgrade().abandon());
+        startSystem(old, 3);
+        awaitRows("1 2 3 4");
+
+        Findings findings = prepare(a, linked, false);
+        a.done(a.server().stopFast(LIMIT));
+        servers.await(
+                () -> b.query("SELECT 1 FROM pg_replication_slots WHERE active").isEmpty(), () -> "the slot is free");
+        b.execute("SELECT pg_drop_replication_slot('feed'), pg_copy_logical_replication_slot('behind', 'feed')");
         b.execute("INSERT INTO feed VALUES (5)");
-        awaitRows("1 2 3 4 5");
-        assertThat(warnings(findings, false)).contains("public.cache");
+        startSystem(a.done(a.upgrade().execute(linked, findings, LIMIT)).after(), 4);
+        b.execute("INSERT INTO feed VALUES (6)");
+
+        awaitRows("1 2 3 4 5 6");
+        assertThat(a.query("SHOW server_version_num").get(0)).startsWith("17");
+        assertThat(a.query("SELECT subslotname FROM pg_subscription WHERE NOT subenabled"))
+                .containsExactly("paused");
+        String resume = "ALTER SUBSCRIPTION \"it's\" ENABLE;";
+        assertThat(warnings(findings, true)).isEmpty();
+        assertThat(warnings(findings, false)).contains("continues afterwards", resume, "public.cache");
         assertThat(a.query("SELECT count(*) FROM cache")).containsExactly("0");
+        a.executeIn("odd db", resume);
+        servers.await(
+                () -> a.queryIn("odd db", ROWS).equals(List.of("3 4 5 6")), () -> "the disabled subscription resumes");
+    }
+
+    @Test
+    void a_table_that_a_subscription_adds_after_the_check_stops_the_upgrade() throws IOException {
+        install(13, 17);
+        serve(a, "max_sync_workers_per_subscription = 0\n");
+        publish();
+        Findings findings = check(a, false);
+        a.execute(createSubscription("slot_name = feed"));
+        a.done(a.server().stopFast(LIMIT));
+
+        assertThat(a.failed(a.upgrade().execute(order(), findings, LIMIT)))
+                .contains("subscription it's in database postgres has begun to copy a table");
     }
 
     @Test

@@ -20,7 +20,6 @@ final class UpgradeFindings {
     private static final int MOST_FINDINGS = 500;
 
     private final Messages obstacles = new Messages("obstacles");
-    private final List<String> essential = new ArrayList<>();
     private final Messages severe = new Messages("severe warnings");
     private final Messages warnings = new Messages("warnings");
 
@@ -64,14 +63,8 @@ final class UpgradeFindings {
         severe.add(text);
     }
 
-    /** Records a severe warning that is never omitted, because it contains values that the upgrade discards. */
-    void essential(String text) {
-        essential.add(text);
-    }
-
     Findings result() {
         List<Findings.Warning> all = new ArrayList<>();
-        essential.forEach(text -> all.add(new Findings.Warning(text, true)));
         severe.list().forEach(text -> all.add(new Findings.Warning(text, true)));
         warnings.list().forEach(text -> all.add(new Findings.Warning(text, false)));
         return new Findings(obstacles.list(), all, Optional.empty());

@@ -8,19 +8,12 @@ import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
 /** Finds the replication from and to other systems that a major upgrade interrupts (manual of PostgreSQL 17, "Upgrading logical replication"). */
 final class UpgradeReplicationCheck {
-    /** The first version of the old data for which pg_upgrade keeps the tables and the origin of a subscription. */
-    private static final int KEEPS_SUBSCRIPTIONS = 17;
-
-    private static final String SUBSCRIPTIONS = "SELECT quote_ident(subname), quote_literal(subname),"
-            + " subenabled OR EXISTS (SELECT FROM pg_stat_subscription w WHERE w.subid = s.oid AND pid IS NOT NULL),"
-            + " quote_literal(subslotname),"
-            + " (SELECT NULLIF(remote_lsn, '0/0') FROM pg_replication_origin_status WHERE external_id = 'pg_' || s.oid),"
+    private static final String SUBSCRIPTIONS = "SELECT quote_ident(subname), subenabled, subslotname IS NOT NULL,"
             + " EXISTS (SELECT FROM pg_subscription_rel WHERE srsubid = s.oid AND strpos(?, srsubstate::text) = 0)"
             + " FROM pg_subscription s JOIN pg_database d ON d.oid = subdbid WHERE datname = current_database() ORDER BY 1";
 
@@ -116,49 +109,20 @@ final class UpgradeReplicationCheck {
 
     /** Checks the subscriptions of the session's database. */
     void checkDatabase(ServerSession session, String database) throws SQLException {
-        boolean isKept = present >= KEEPS_SUBSCRIPTIONS;
-        for (List<String> row : rows(session, SUBSCRIPTIONS, isKept ? "ri" : "r")) {
+        String supportedStates = MajorVersions.upgradeKeepsSubscriptions(present) ? "ri" : "r";
+        for (List<String> row : rows(session, SUBSCRIPTIONS, supportedStates)) {
             String name = row.get(0);
             String subject = "subscription " + name + " in database " + database;
-            if (row.get(5).equals("t")) {
+            if (row.get(3).equals("t")) {
                 found.obstacle(subject + " has tables whose initial copy is not complete: let it run until every"
                         + " srsubstate in pg_subscription_rel is 'r', or drop it");
-            } else if (isKept) {
+            } else if (row.get(1).equals("t")) {
                 found.warning(subject + " receives nothing during the upgrade and continues afterwards: its publisher"
                         + " has to keep the WAL for that time (max_slot_wal_keep_size)");
             } else if (row.get(2).equals("t")) {
-                found.obstacle(subject + " is enabled, and an upgrade from PostgreSQL " + present
-                        + " discards its list of tables and its position: run ALTER SUBSCRIPTION " + name
-                        + " DISABLE and check again, which prints the statements that resume it without a loss");
-            } else {
-                found.essential(subject
-                        + " loses its list of tables and its position. Do not just enable it: it would discard"
-                        + " every change. After the upgrade run these statements in that database, one at a time, and stop if one fails:"
-                        + "\n    " + String.join("\n    ", resumption(name, row.get(1), row.get(3), row.get(4))));
+                found.warning(subject + " stays disabled, and keeps its tables and its position. To resume it, run this"
+                        + " statement in that database:\n    ALTER SUBSCRIPTION " + name + " ENABLE;");
             }
         }
-    }
-
-    /**
-     * Returns the statements that resume a subscription. REFRESH needs an enabled subscription, but an apply worker without a list of tables
-     * confirms changes and discards them. A slot name that does not exist keeps the worker from receiving anything in between.
-     */
-    private static List<String> resumption(String name, String nameLiteral, String slotLiteral, String position) {
-        String alter = "ALTER SUBSCRIPTION " + name;
-        List<String> statements = new ArrayList<>();
-        if (!position.isEmpty()) {
-            statements.add("SELECT pg_replication_origin_advance('pg_' || s.oid, '" + position
-                    + "') FROM pg_subscription s JOIN pg_database d ON d.oid = subdbid"
-                    + " WHERE datname = current_database() AND subname = " + nameLiteral + ";");
-        }
-        statements.add(alter + " SET (slot_name = 'quorate_no_such_slot');");
-        statements.add(alter + " ENABLE;");
-        statements.add(alter + " REFRESH PUBLICATION WITH (copy_data = false);");
-        statements.add(alter + " DISABLE;");
-        statements.add(alter + " SET (slot_name = " + (slotLiteral.isEmpty() ? "NONE" : slotLiteral) + ");");
-        if (!slotLiteral.isEmpty()) {
-            statements.add(alter + " ENABLE;");
-        }
-        return statements;
     }
 }

@@ -6,16 +6,6 @@ import org.junit.jupiter.api.Test;
 
 class UpgradeFindingsTest {
     @Test
-    void the_statements_that_resume_a_subscription_are_never_omitted() {
-        UpgradeFindings found = new UpgradeFindings();
-        for (int i = 0; i < 600; i++) {
-            found.essential("subscription " + i);
-        }
-
-        assertThat(found.result().warnings()).hasSize(600).allMatch(warning -> warning.isSevere());
-    }
-
-    @Test
     void findings_of_many_databases_are_abbreviated_without_displacing_a_more_serious_one() {
         UpgradeFindings found = new UpgradeFindings();
         for (int i = 0; i < 10_000; i++) {
