@@ -12,7 +12,8 @@ import java.util.Locale;
 public enum EventCode {
     PROMOTED(true, "was promoted"),
     TIMELINE_KEPT(true, "restarted PostgreSQL on the same timeline and kept its unlogged tables"),
-    TIMELINE_NOT_KEPT(false, "could not keep the timeline and the unlogged tables in a restart"),
+    TIMELINE_NOT_KEPT(false, "could not keep the timeline or the unlogged tables after a clean shutdown"),
+    UNLOGGED_TABLES_KEPT(true, "promoted PostgreSQL without recovery and kept its unlogged tables"),
     POLICY_ACTIVATED(true, "activated a new version of the policy"),
     FENCED(true, "stopped PostgreSQL because the lease had expired"),
     LOG_FORMAT_UPGRADED(true, "upgraded the format of the Raft log"),

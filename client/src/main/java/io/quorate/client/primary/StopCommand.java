@@ -64,7 +64,7 @@ public final class StopCommand implements Callable<Integer> {
             return print(before.getPause().getStopped(), "stop is possible (dry run, nothing was changed)");
         }
         String question = "Shut down PostgreSQL on all nodes of cluster " + before.getCluster()
-                + "? Clients cannot connect until you run 'clusterctl start', and unlogged tables are emptied.";
+                + "? Clients cannot connect until you run 'clusterctl start'.";
         if (mustAsk && !before.getPause().getStopped() && !Confirmation.isGiven(invocation, question)) {
             return ExitCode.REFUSED;
         }

@@ -41,6 +41,54 @@ class AdoptionIT {
         }
     }
 
+    @Test
+    @Tag("slow")
+    void unlogged_rows_survive_the_adoption_and_a_stop_but_a_start_without_the_primary_elects_a_standby()
+            throws IOException {
+        try (PgbenchDatabase database = PgbenchDatabase.create()) {
+            database.start();
+            database.query("CREATE UNLOGGED TABLE cache AS SELECT generate_series(1, 1000) AS id");
+            database.stop();
+            try (LocalCluster cluster = LocalCluster.adopting(database.data(), NODES)) {
+                cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
+                assertThat(unloggedRows(cluster)).isEqualTo("1000");
+
+                cluster.succeed("clusterctl", "stop", "--yes");
+                cluster.crash("n1", "host");
+                cluster.start("n1");
+                cluster.awaitThat(
+                        "the agent of n1 is back",
+                        LocalCluster.STARTUP_TIMEOUT,
+                        () -> cluster.run("clusterctl", "start", "--timeout=2min")
+                                        .exitCode()
+                                == 0);
+                assertThat(unloggedRows(cluster)).isEqualTo("1000");
+                assertThat(cluster.succeed("clusterctl", "events").stdout()).contains("without recovery");
+
+                cluster.succeed("clusterctl", "stop", "--yes");
+                cluster.crash("n1", "host");
+                cluster.awaitThat(
+                        "a standby is the primary",
+                        LocalCluster.STARTUP_TIMEOUT,
+                        () -> cluster.run("clusterctl", "start", "--timeout=10s")
+                                                .exitCode()
+                                        == 0
+                                || cluster.status().primary().isPresent());
+                cluster.start("n1");
+                assertThat(cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT).primary())
+                        .get()
+                        .isNotEqualTo("n1");
+                assertThat(unloggedRows(cluster)).isEqualTo("0");
+            }
+        }
+    }
+
+    private static String unloggedRows(LocalCluster cluster) {
+        return cluster.succeed("psql", "PRIMARY", "-d", PgbenchDatabase.NAME, "-XAtc", "SELECT count(*) FROM cache")
+                .stdout()
+                .strip();
+    }
+
     /**
      * A foreign server is not stopped when the agent starts, or when the node is stopped or removed from the cluster.
      * The cluster's own server would be stopped.

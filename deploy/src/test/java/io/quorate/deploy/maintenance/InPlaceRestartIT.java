@@ -68,11 +68,17 @@ class InPlaceRestartIT {
     }
 
     @Test
-    void a_single_node_keeps_its_unlogged_rows_through_pending_restarts_and_a_detach()
+    void a_single_node_keeps_its_unlogged_rows_through_a_reboot_pending_restarts_and_a_detach()
             throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(ClusterShape.ofData(1))) {
             String node = cluster.names().get(0);
             createUnloggedTable(cluster);
+            assertThat(cluster.stop(node).exitCode()).isZero();
+            assertThat(ManualPgCtl.on(cluster, node).start().exitCode()).isNotZero();
+            cluster.start(node);
+            cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
+            assertThat(value(cluster, node, ROWS)).isEqualTo("1000");
+
             for (String connections : List.of("120", "60")) {
                 cluster.succeed("clusterctl", "--timeout=60", "settings", "set", "max_connections=" + connections);
                 assertThat(cluster.succeed("clusterctl", "restart", "--pending", "--dry-run")

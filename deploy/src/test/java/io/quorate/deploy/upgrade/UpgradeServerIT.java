@@ -78,6 +78,25 @@ class UpgradeServerIT {
         }
     }
 
+    @Test
+    void unlogged_rows_survive_an_upgrade_that_keeps_the_standbys() throws IOException {
+        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
+        link(fetch("15"), folder.resolve("15/bin"));
+        link(fetch("17"), folder.resolve("17/bin"));
+        try (LocalCluster cluster = LocalCluster.up(
+                3, Map.of("QUORATE_POSTGRES_BINARIES", folder.resolve("15/bin").toString()))) {
+            cluster.awaitHealthy(LocalCluster.STARTUP_TIMEOUT);
+            sql(cluster, "CREATE UNLOGGED TABLE cache AS SELECT generate_series(1, 1000) AS id");
+
+            ProgramRun upgrade =
+                    cluster.succeed("clusterctl", "upgrade-server", "--to", "17", "--link", "--keep-standbys", "--yes");
+
+            assertThat(upgrade.output()).doesNotContain("unlogged", "could not");
+            cluster.awaitHealthy(CLONES);
+            assertThat(sql(cluster, "SELECT count(*) FROM cache")).isEqualTo("1000");
+        }
+    }
+
     /** The property {@code upgrade.tables} enlarges the catalog, to measure the pause. */
     @Test
     void a_failed_and_a_successful_upgrade_fail_no_transaction_behind_pgbouncer() throws IOException, SQLException {

@@ -18,6 +18,7 @@ class PermittedCallersTest {
     /** Each line has a method, one caller, and the reason why that call is safe. */
     private static final String PERMITTED = """
             PostgresServer.promote               PromoteOperation         Passes the check of the lease.
+            RestartSteps.promoteWithoutRecovery  PromoteOperation         Passes the check of the lease.
             RestartSteps.startAsPrimary          StartAsPrimaryOperation  Passes the check of the lease.
             StandingFence.lower                  FencePassage             Checks the lease afterwards, before it promotes.
             StandingFence.lower                  UpgradeCheckServer       Promotes a temporary server that has no TCP port.

@@ -55,6 +55,9 @@ final class Disk {
     boolean isStartLocked;
     private boolean isStartLockSynced;
 
+    boolean hasUnloggedTables;
+    /** True from a start as primary until a clean shutdown or a recovery, because nothing else flushes these tables. */
+    boolean mayHaveHalfWrittenTables;
     /** The number of rows in unlogged tables. Recovery empties these tables. */
     long unloggedRows;
 
@@ -90,6 +93,7 @@ final class Disk {
     void shutDown(boolean asPrimary) {
         shutDownAt = Optional.of(wal.end());
         wasPrimary = asPrimary;
+        mayHaveHalfWrittenTables = false;
         wal = asPrimary ? wal.withShutdown(epoch.number()) : wal;
         flush();
         previousShutdown = lastShutdown;

@@ -117,7 +117,7 @@ public final class OperationNotes implements Parts {
         finished.clear();
     }
 
-    private final class RecordingServer extends ServerWrapper implements RestartSteps {
+    private final class RecordingServer extends ServerWrapper implements ForwardingRestartSteps {
         private final NodeId node;
 
         RecordingServer(NodeId node, PostgresServer real) {
@@ -165,6 +165,11 @@ public final class OperationNotes implements Parts {
         @Override
         public Optional<RestartSteps> restartSteps() {
             return Optional.of(this);
+        }
+
+        @Override
+        public RestartSteps target() {
+            return super.restartSteps().orElseThrow();
         }
 
         @Override

@@ -111,7 +111,12 @@ public enum RestartBug implements Parts.Restarts {
 
     private static PostgresServer withStart(PostgresServer real, Start start) {
         RestartSteps steps = real.restartSteps().orElseThrow();
-        RestartSteps changed = new RestartSteps() {
+        RestartSteps changed = new ForwardingRestartSteps() {
+            @Override
+            public RestartSteps target() {
+                return steps;
+            }
+
             @Override
             public ActionResult<WalPosition> stopForRestart(Duration deadline) {
                 return steps.stopForRestart(deadline);

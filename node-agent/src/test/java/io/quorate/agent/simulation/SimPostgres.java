@@ -93,6 +93,10 @@ final class SimPostgres {
                 enterRecovery();
                 return;
             }
+            if (disk.mayHaveHalfWrittenTables) {
+                throw new Violation("a server skips recovery with half-written unlogged tables: " + this);
+            }
+            disk.mayHaveHalfWrittenTables = disk.hasUnloggedTables;
             disk.wal = data.wal();
             disk.flush();
             disk.shutDownAt = Optional.empty();
@@ -108,6 +112,7 @@ final class SimPostgres {
         disk.shutDownAt = Optional.empty();
         disk.revertedTo = Optional.empty();
         disk.unloggedRows = 0;
+        disk.mayHaveHalfWrittenTables = false;
         disk.isFenced = true;
         replayed = disk.wal.length();
         disk.flush();
@@ -484,6 +489,7 @@ final class SimPostgres {
         process = ServerProcess.PRIMARY;
         upstream = Optional.empty();
         tag = Optional.empty();
+        disk.mayHaveHalfWrittenTables = disk.hasUnloggedTables;
         disk.wal = disk.wal.promotedTo(timeline, disk.epoch.number());
         disk.flush();
         replayed = disk.wal.length();

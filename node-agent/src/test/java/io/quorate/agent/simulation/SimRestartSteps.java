@@ -2,17 +2,19 @@ package io.quorate.agent.simulation;
 
 import io.quorate.agent.core.observation.ServerProcess;
 import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.Promoted;
 import io.quorate.agent.core.server.RestartSteps;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.SyncSet;
+import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Extends a {@link SimServerPort} with the restart of a primary that keeps its timeline. Time passes after each step,
+ * Extends a {@link SimServerPort} with the starts of a primary that skip recovery. Time passes after each step,
  * so a fault can occur between any two of them.
  */
 public final class SimRestartSteps extends ServerWrapper implements RestartSteps {
@@ -52,14 +54,89 @@ public final class SimRestartSteps extends ServerWrapper implements RestartSteps
 
     @Override
     public ActionResult<Void> startAsPrimary(WalPosition served, BooleanSupplier isLeaseSafe, Duration deadline) {
-        return port.exclusively("startAsPrimary", () -> {
-            ActionResult<Void> result = start(served, isLeaseSafe, deadline);
-            if (result instanceof ActionResult.Failed<Void>) {
-                var _ = port.kill(Duration.ZERO);
+        return port.exclusively("startAsPrimary", () -> finish(start(served, isLeaseSafe, deadline), () -> {}));
+    }
+
+    private ActionResult<Void> finish(ActionResult<Void> result, Runnable undo) {
+        if (result instanceof ActionResult.Failed<Void>) {
+            var _ = port.kill(Duration.ZERO);
+            undo.run();
+        }
+        unlock();
+        return result;
+    }
+
+    @Override
+    public ActionResult<Optional<WalPosition>> lockCleanShutdown(Duration deadline) {
+        Optional<WalPosition> end = cleanShutdown().filter(_ -> disk.hasUnloggedTables);
+        if (end.isPresent()) {
+            ActionResult<Void> _ = port.exclusively("lockCleanShutdown", this::lock);
+        }
+        return ActionResult.done(end);
+    }
+
+    @Override
+    public ActionResult<Optional<WalPosition>> holdCleanShutdown(Duration deadline) {
+        return lockCleanShutdown(deadline);
+    }
+
+    private Optional<WalPosition> cleanShutdown() {
+        return Optional.of(disk.wal.end())
+                .filter(_ -> !server.isRunning()
+                        && (disk.snapshot().isShutDownAsPrimary()
+                                || (has(RestartBug.ANY_STATE_ACCEPTED) && disk.mayHaveHalfWrittenTables)));
+    }
+
+    @Override
+    public ActionResult<Void> promiseWhileDown(Epoch promised, WalPosition end, Duration deadline) {
+        disk.promise = disk.promise.raisedTo(promised);
+        port.spendMillis(5, 30);
+        return requireCleanShutdown(end);
+    }
+
+    private ActionResult<Void> requireCleanShutdown(WalPosition end) {
+        return cleanShutdown().equals(Optional.of(end))
+                ? ActionResult.done()
+                : ActionResult.failed("the data has changed since its shutdown: " + server);
+    }
+
+    @Override
+    public ActionResult<Promoted> promoteWithoutRecovery(
+            WalPosition end, Timeline timeline, Epoch epoch, BooleanSupplier isLeaseSafe, Duration deadline) {
+        ActionResult<Void> result = port.exclusively("promoteWithoutRecovery", () -> {
+            ActionResult<Void> checked =
+                    lock() instanceof ActionResult.Failed<Void> failed ? failed : requireCleanShutdown(end);
+            if (checked instanceof ActionResult.Failed<Void>) {
+                return finish(checked, () -> {});
             }
-            unlock();
-            return result;
+            Runnable undo = switchTimeline(timeline, epoch);
+            completed(Moment.CONTROL_FILE_CHECK);
+            return finish(start(disk.snapshot().checkpoint(), isLeaseSafe, deadline), undo);
         });
+        return result instanceof ActionResult.Failed<Void> failed
+                ? ActionResult.failed(failed.reason())
+                : ActionResult.done(new Promoted(timeline, end.timeline(), end.lsn()));
+    }
+
+    /** Begins the timeline on the stopped server. Returns the action that reverts this unless a server has run since. */
+    private Runnable switchTimeline(Timeline timeline, Epoch epoch) {
+        Wal oldWal = disk.wal;
+        Epoch oldEpoch = disk.epoch;
+        Optional<WalPosition> oldShutdown = disk.shutDownAt;
+        disk.epoch = epoch;
+        disk.wal = disk.wal.promotedTo(timeline, epoch.number());
+        boolean wasHalfWritten = disk.mayHaveHalfWrittenTables;
+        disk.shutDown(true);
+        // The agent writes a shutdown checkpoint, but flushes no table.
+        disk.mayHaveHalfWrittenTables = wasHalfWritten;
+        return () -> {
+            if (disk.shutDownAt.isPresent()) {
+                disk.wal = oldWal;
+                disk.flush();
+                disk.epoch = oldEpoch;
+                disk.shutDownAt = oldShutdown;
+            }
+        };
     }
 
     private ActionResult<Void> lock() {

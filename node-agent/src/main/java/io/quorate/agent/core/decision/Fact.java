@@ -121,6 +121,8 @@ public enum Fact {
      * happened to the server since. Whether the shutdown was clean is checked immediately before the start.
      */
     MAY_KEEP_TIMELINE(Scope.HOLDER_DOWN, "", (view, sync) -> FactEvaluation.mayKeepTimeline(view)),
+    /** The server stays down after a clean shutdown, because recovery would empty its unlogged tables; see {@link RecoverySkip}. */
+    SKIPS_RECOVERY(Scope.MEMBER_DOWN, "", (view, sync) -> RecoverySkip.applies(view)),
     /** Another node holds the lease, and the Raft log records its promotion in the current epoch. */
     PRIMARY_RECORDED(Scope.BESIDE_HOLDER, "", (view, sync) -> FactEvaluation.isPrimaryRecorded(view)),
     /** The recorded primary also reports in its own status that it is primary. */
@@ -245,6 +247,8 @@ public enum Fact {
         EVERYBODY((standing, server) -> true),
         HOLDER((standing, server) -> standing.isMine()),
         HOLDER_DOWN((standing, server) -> standing.isMine() && server == Server.DOWN),
+        MEMBER_DOWN((standing, server) -> server == Server.DOWN
+                && (standing.isMine() || standing == Standing.VACANT || standing == Standing.OTHERS)),
         PRIMARY((standing, server) -> standing.isMine() && server == Server.PRIMARY),
         MAY_WRITE((standing, server) -> standing.isMine() || standing == Standing.NOT_TOLD_SAFE),
         OTHER_NODES((standing, server) -> !standing.isMine()),

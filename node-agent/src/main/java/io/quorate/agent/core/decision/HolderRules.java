@@ -24,6 +24,12 @@ final class HolderRules {
                             && facts.server() == Server.DOWN
                             && facts.is(Fact.MAY_KEEP_TIMELINE),
                     NodeAction.START_AS_PRIMARY),
+            new NodeRule(
+                    "N110",
+                    "the lease holder was shut down cleanly as the last primary and has unlogged tables: promote it without recovery, which would empty them",
+                    facts ->
+                            facts.mayBecomeWritable() && facts.server() == Server.DOWN && facts.is(Fact.SKIPS_RECOVERY),
+                    NodeAction.PROMOTE),
             CrashRules.RESTART_BY_PREFERENCE,
             CrashRules.RESTART_TO_KEEP_STANDBY,
             CrashRules.RESTART_AFTER_FAILOVER,

@@ -15,6 +15,7 @@ public enum NodeAction {
     RENEW_TO_RESUME(false),
     RELEASE(false),
     INITIALISE(true),
+    /** Starts the server in recovery, or leaves it down if {@link RecoverySkip} applies to its data. */
     START_FENCED(true),
     /** Starts a primary that was stopped for a restart without recovery, so that it keeps its timeline. */
     START_AS_PRIMARY(true),

@@ -76,6 +76,16 @@ final class StandbyRules {
                     facts -> facts.is(Fact.START_CAN_WAIT),
                     NodeAction.WAIT),
             new NodeRule(
+                    "N111",
+                    "no node holds the lease, and this node was shut down cleanly as the last primary and has unlogged tables: read the WAL position for the election without starting PostgreSQL",
+                    facts -> awaitsElection(facts) && facts.standing() == Standing.VACANT && !facts.is(Fact.CUT_KNOWN),
+                    NodeAction.CUT_RECEIVER),
+            new NodeRule(
+                    "N112",
+                    "recovery would empty the unlogged tables of this node, which may be elected again: leave PostgreSQL down until it holds the lease or another node has been promoted",
+                    StandbyRules::awaitsElection,
+                    NodeAction.WAIT),
+            new NodeRule(
                     "N44",
                     "PostgreSQL is down: start it fenced (read-only)",
                     facts -> facts.server() == Server.DOWN,
@@ -181,6 +191,10 @@ final class StandbyRules {
     /** Returns true if there is a primary to copy from, and no election would need the promise of the present data. */
     static boolean mayReplaceData(NodeFacts facts) {
         return facts.is(Fact.PRIMARY_UP) && !facts.is(Fact.COUNTED);
+    }
+
+    private static boolean awaitsElection(NodeFacts facts) {
+        return facts.server() == Server.DOWN && facts.is(Fact.SKIPS_RECOVERY) && !facts.is(Fact.PRIMARY_RECORDED);
     }
 
     private static boolean isInRecovery(NodeFacts facts) {

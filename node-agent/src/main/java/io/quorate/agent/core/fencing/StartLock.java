@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 
 /**
  * The part of the fence that makes every start of PostgreSQL fail, except a start by the agent. It stands in for the
- * two fence directories while a primary restarts without recovery.
+ * two fence directories while a primary starts without recovery, and protects the unlogged tables of one that is stopped.
  *
  * <p>The lock is a line in {@code postgresql.auto.conf}, which every server reads whatever its configuration file is.
  * The line includes a file that exists only for a process whose descriptor 9 is a directory that the agent has
@@ -31,7 +31,7 @@ public final class StartLock {
 
     private static final String INCLUDE = "include '/proc/self/fd/" + DESCRIPTOR + "/" + KEY + "'";
     private static final String LINE =
-            INCLUDE + " # Quorate is restarting this server. Remove this line only from a copy of the data.\n";
+            INCLUDE + " # Only Quorate may start this server now. Remove this line only from a copy of the data.\n";
     private static final Pattern ANY_LINE = Pattern.compile("(?md)^" + Pattern.quote(INCLUDE) + ".*\n?");
     private static final Set<PosixFilePermission> READ_ONLY = PosixFilePermissions.fromString("r--------");
 

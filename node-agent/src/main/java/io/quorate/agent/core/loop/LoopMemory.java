@@ -107,6 +107,7 @@ final class LoopMemory {
     private boolean isRejoinFailure;
     private boolean restartInPlace;
     private Optional<WalPosition> servedPosition = Optional.empty();
+    private Optional<WalPosition> cleanShutdown = Optional.empty();
     private Optional<FlushedWal> flushedWal = Optional.empty();
     private Optional<Incarnation> damagedIncarnation = Optional.empty();
     private long failedSwitchover;
@@ -168,6 +169,7 @@ final class LoopMemory {
                 rejoin.canResumeRewind(),
                 restartInPlace,
                 servedPosition,
+                cleanShutdown,
                 flushedWal,
                 damagedIncarnation,
                 crashes.at(uptime.elapsed()),
@@ -246,6 +248,7 @@ final class LoopMemory {
         starting.track(isStarting && operation.isEmpty());
         boolean isStandby = observation.process() == ServerProcess.IN_RECOVERY;
         if (isStandby || observation.process() == ServerProcess.PRIMARY) {
+            cleanShutdown = Optional.empty();
             servedPosition = isStandby ? Optional.empty() : observation.position();
             rejoin.resetStarts();
         }
@@ -342,6 +345,7 @@ final class LoopMemory {
         }
         if (!isNonDisruptive) {
             cut = Optional.empty();
+            cleanShutdown = Optional.empty();
             rejoin.forgetUpstreamAnswer();
             orphans.reset();
         }
@@ -399,6 +403,10 @@ final class LoopMemory {
     void failedAsHolder(Epoch epoch) {
         failedEpoch = Optional.of(epoch);
         sinceFailedEpoch.restart();
+    }
+
+    void recordCleanShutdown(Optional<WalPosition> end) {
+        cleanShutdown = end;
     }
 
     void recordReceiverStop(ElectionPromise position) {

@@ -4,6 +4,7 @@ import io.quorate.agent.core.decision.Cascade;
 import io.quorate.agent.core.decision.GivingWay;
 import io.quorate.agent.core.decision.LoginRules;
 import io.quorate.agent.core.decision.NodeDecision;
+import io.quorate.agent.core.decision.RecoverySkip;
 import io.quorate.agent.core.decision.sync.SyncStep;
 import io.quorate.agent.core.decision.sync.SyncWork;
 import io.quorate.agent.core.events.Note;
@@ -81,6 +82,7 @@ final class NodeActions {
     private final SynchronousStandbys sync;
     private final StandbyActions standby;
     private final StopActions stop;
+    private final CleanShutdownActions cleanShutdown;
     private final Supplier<Map<NodeId, SeenStatus>> statuses;
     private final ReportTolerance reportTolerance = new ReportTolerance();
     private String notedFailure = "";
@@ -107,6 +109,7 @@ final class NodeActions {
         this.wake = wake;
         this.statuses = statuses;
         this.standby = new StandbyActions(parts, memory, requests, operations, wake, this::run);
+        this.cleanShutdown = new CleanShutdownActions(parts, memory, this::run);
         this.proposals = new BlockingProposals(parts.proposals(), parts.log(), parts.threads());
         this.stop = new StopActions(
                 parts,
@@ -142,7 +145,7 @@ final class NodeActions {
             case START_FENCED -> start(view);
             case START_AS_PRIMARY -> startAsPrimary(view);
             case RESTORE_FENCE -> run(OperationCode.RESTORE_FENCE.operation(), true, () -> server.restoreFence(SHORT));
-            case CUT_RECEIVER -> stopReceiver(view);
+            case CUT_RECEIVER -> RecoverySkip.applies(view) ? cleanShutdown.promise(view) : stopReceiver(view);
             case PROMOTE -> promote(view);
             case KEEP_SYNC -> reconcileSync(view, standbys.step());
             case HAND_OVER -> handOver(view);
@@ -260,7 +263,7 @@ final class NodeActions {
     }
 
     private boolean start(NodeView view) {
-        Supplier<ActionResult<WalPosition>> starting = () -> parts.server()
+        Supplier<ActionResult<WalPosition>> fenced = () -> parts.server()
                 .startFenced(
                         START,
                         () -> parts.statuses().others().values().stream()
@@ -270,10 +273,15 @@ final class NodeActions {
                 .lease()
                 .filter(l -> l.holder().equals(parts.self()))
                 .isPresent();
-        if (isHolder) {
-            return asHolder(view, STARTING, starting);
-        }
-        return run(STARTING, false, starting, memory.rejoin()::started);
+        Epoch epoch = view.state().lastEpoch();
+        return run(STARTING, false, cleanShutdown.starting(view, fenced), result -> {
+            cleanShutdown.started(result);
+            if (!isHolder) {
+                memory.rejoin().started(result);
+            } else if (result instanceof ActionResult.Failed) {
+                memory.failedAsHolder(epoch);
+            }
+        });
     }
 
     /** Starts the server on its timeline. If that fails, the rule table starts it fenced and promotes it. */
@@ -297,7 +305,7 @@ final class NodeActions {
     private void noteRestart(Epoch epoch, Timeline timeline, StartAsPrimaryOperation.Outcome end) {
         if (end instanceof StartAsPrimaryOperation.Outcome.NeedsPromotion failed) {
             String what = "could not restart PostgreSQL on timeline " + timeline
-                    + ", so it will be promoted to a new timeline and its unlogged tables will be emptied";
+                    + ", so it will be promoted to a new timeline, which may empty its unlogged tables";
             LOG.atWarn()
                     .addKeyValue("node", parts.self())
                     .addKeyValue("reason", failed.reason())
@@ -348,10 +356,20 @@ final class NodeActions {
         }
         SyncSet set = sync.forPromotion(view.state(), view.others());
         PromoteOperation promotion = new PromoteOperation(parts, proposals, view, set);
+        if (RecoverySkip.applies(view)) {
+            WalPosition end = view.memory().cleanShutdown().orElseThrow();
+            return asHolder(
+                    view,
+                    PROMOTING,
+                    () -> promotion.runWithoutRecovery(end),
+                    failure -> failure.ifPresentOrElse(cleanShutdown::attemptFailed, () -> {
+                        recordPromotion(view);
+                        cleanShutdown.promoted();
+                    }));
+        }
         return asHolder(view, PROMOTING, promotion::run, done -> {
             sync.promoted(set, view.others());
-            memory.slotsChecked();
-            notePromotion(LegacyText.promotedEvent(view.state().lastEpoch().number()));
+            recordPromotion(view);
         });
     }
 
@@ -552,7 +570,9 @@ final class NodeActions {
         return true;
     }
 
-    private void notePromotion(String what) {
+    private void recordPromotion(NodeView view) {
+        memory.slotsChecked();
+        String what = LegacyText.promotedEvent(view.state().lastEpoch().number());
         parts.journal().note(Note.of(parts.log().applied().state().lastEpoch(), EventCode.PROMOTED, what));
     }
 

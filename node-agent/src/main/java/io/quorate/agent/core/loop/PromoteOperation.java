@@ -5,6 +5,7 @@ import io.quorate.agent.core.observation.NodeView;
 import io.quorate.agent.core.server.ActionResult;
 import io.quorate.agent.core.server.Promoted;
 import io.quorate.agent.core.server.RejoinSteps;
+import io.quorate.agent.core.server.RestartSteps;
 import io.quorate.consensus.command.ClusterCommand.RecordSystemIdentifier;
 import io.quorate.consensus.command.ClusterCommand.ReportPromoted;
 import io.quorate.consensus.command.ClusterCommand.ReserveTimeline;
@@ -33,6 +34,7 @@ final class PromoteOperation {
     private static final Logger LOG = LoggerFactory.getLogger(PromoteOperation.class);
     private static final Duration SLOTS = Duration.ofSeconds(5);
     private static final Duration PROMOTION = Duration.ofSeconds(30);
+    private static final Duration START = Duration.ofMinutes(10);
     private static final Duration PREPARATION = Duration.ofSeconds(30);
     private static final Duration ADMISSION = Duration.ofSeconds(10);
     private static final int TRIES = 3;
@@ -67,23 +69,16 @@ final class PromoteOperation {
     }
 
     ActionResult<Promoted> run() {
-        if (!isIncarnationKnown()) {
-            return ActionResult.failed(
-                    "could not verify that the data directory is the one with which this node was elected");
-        }
-        // Record the system identifier before reserving a timeline. Once one is reserved, only the last lease holder
-        // may become the first primary.
-        Optional<String> refusal = view.state().systemIdentifier().isEmpty() ? recordIdentity() : Optional.empty();
-        refusal = refusal.or(() -> wal.beforePromotion(lease::isSafe, PROMOTION));
+        Optional<String> refusal = establishIdentity().or(() -> wal.beforePromotion(lease::isSafe, PROMOTION));
         if (refusal.isPresent()) {
             return ActionResult.failed(refusal.get());
         }
         if (checkAttachedStandbys() instanceof ActionResult.Failed<Void> failed) {
             return ActionResult.failed(failed.reason());
         }
-        Optional<Timeline> reserved = reserve();
+        Optional<Timeline> reserved = reserve(view.server().position(), this::reserveWal);
         if (reserved.isEmpty()) {
-            return ActionResult.failed("could not reserve a timeline number in epoch " + epoch);
+            return notReserved();
         }
         ActionResult<Promoted> result = parts.server()
                 .promote(
@@ -91,6 +86,50 @@ final class PromoteOperation {
         return result instanceof ActionResult.Done<Promoted> done
                 ? afterPromotion(done.value())
                 : wal.duringPromotion().map(ActionResult::<Promoted>failed).orElse(result);
+    }
+
+    /**
+     * Promotes a server that is down after a clean shutdown, which ends its WAL with a complete record. The server then
+     * blocks commits until rule N22 has applied the synchronous standbys.
+     *
+     * @return empty after the promotion; otherwise why the server is still down, which is no reason to release the lease
+     */
+    ActionResult<Optional<String>> runWithoutRecovery(WalPosition end) {
+        Optional<String> refusal = establishIdentity();
+        if (refusal.isPresent()) {
+            return ActionResult.failed(refusal.get());
+        }
+        Optional<String> doubt = wal.beforeSkippingRecovery(end);
+        if (doubt.isPresent()) {
+            return ActionResult.done(doubt);
+        }
+        // The slots are created after the start, before the first checkpoint can remove any WAL.
+        Optional<Timeline> reserved = reserve(Optional.of(end), () -> {});
+        if (reserved.isEmpty()) {
+            return notReserved();
+        }
+        RestartSteps steps = parts.server().restartSteps().orElseThrow();
+        return switch (steps.promoteWithoutRecovery(end, reserved.get(), epoch, lease::isSafe, START)) {
+            case ActionResult.Failed<Promoted> failed -> ActionResult.done(Optional.of(failed.reason()));
+            case ActionResult.Done<Promoted>(Promoted promoted) ->
+                afterPromotion(promoted) instanceof ActionResult.Failed<Promoted> failed
+                        ? ActionResult.failed(failed.reason())
+                        : ActionResult.done(Optional.empty());
+        };
+    }
+
+    /** Verifies the incarnation, and records the system identifier of a first primary. Returns the reason for a failure. */
+    private Optional<String> establishIdentity() {
+        if (!isIncarnationKnown()) {
+            return Optional.of("could not verify that the data directory is the one with which this node was elected");
+        }
+        // Record the system identifier before reserving a timeline. Once one is reserved, only the last lease holder
+        // may become the first primary.
+        return view.state().systemIdentifier().isEmpty() ? recordIdentity() : Optional.empty();
+    }
+
+    private <T> ActionResult<T> notReserved() {
+        return ActionResult.failed("could not reserve a timeline number in epoch " + epoch);
     }
 
     /**
@@ -130,11 +169,11 @@ final class PromoteOperation {
         return chosen.isEmpty() || view.server().incarnation().isPresent();
     }
 
-    private Optional<Timeline> reserve() {
+    private Optional<Timeline> reserve(Optional<WalPosition> end, Runnable meanwhile) {
         for (int i = 0; i < TRIES; i++) {
-            Timeline wanted = nextTimeline();
-            ProposalOutcome outcome = proposals.propose(
-                    new ReserveTimeline(parts.self(), epoch, wanted), i == 0 ? this::reserveWal : () -> {});
+            Timeline wanted = nextTimeline(end);
+            ProposalOutcome outcome =
+                    proposals.propose(new ReserveTimeline(parts.self(), epoch, wanted), i == 0 ? meanwhile : () -> {});
             if (outcome.isApplied()) {
                 return Optional.of(wanted);
             }
@@ -146,9 +185,9 @@ final class PromoteOperation {
      * Returns a timeline number above every reserved one and above this server's own. It also exceeds any timeline that
      * was just created manually on another node, which could later be mistaken for this one.
      */
-    private Timeline nextTimeline() {
+    private Timeline nextTimeline(Optional<WalPosition> end) {
         Optional<Timeline> last = parts.log().applied().state().lastTimeline().map(ReservedTimeline::timeline);
-        Optional<Timeline> own = view.server().position().map(WalPosition::timeline);
+        Optional<Timeline> own = end.map(WalPosition::timeline);
         long highest = Math.max(
                 last.map(Timeline::number).orElse(0L), own.map(Timeline::number).orElse(0L));
         long seen = parts.statuses().others().values().stream()

@@ -5,7 +5,6 @@ import io.quorate.agent.core.observation.UpstreamAnswer;
 import io.quorate.agent.core.server.ActionResult;
 import io.quorate.agent.core.server.ServerError;
 import io.quorate.common.Remark;
-import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.LongSupplier;
@@ -58,8 +57,8 @@ final class RejoinMemory {
     }
 
     /** Records the result of a fenced start. */
-    void started(ActionResult<WalPosition> result) {
-        boolean isForData = result instanceof ActionResult.Failed<WalPosition> failed && failed.isCausedByData();
+    void started(ActionResult<?> result) {
+        boolean isForData = result instanceof ActionResult.Failed<?> failed && failed.isCausedByData();
         failedStarts = isForData ? failedStarts + 1 : 0;
         unusable.track(isForData);
     }

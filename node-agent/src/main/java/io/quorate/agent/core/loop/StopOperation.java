@@ -1,6 +1,7 @@
 package io.quorate.agent.core.loop;
 
 import io.quorate.agent.core.decision.CatchUpTime;
+import io.quorate.agent.core.decision.RecoverySkip;
 import io.quorate.agent.core.decision.Wording;
 import io.quorate.agent.core.decision.operator.Preflight;
 import io.quorate.agent.core.decision.operator.SwitchoverPreflight;
@@ -135,14 +136,26 @@ final class StopOperation {
                             ? "the cluster is stopped: PostgreSQL will not start on this node again until you run 'clusterctl start'"
                             : "the cluster is paused: PostgreSQL will not start on this node again until you run 'clusterctl resume'");
         }
-        return parts.server().restoreFence(SHORT);
+        return fence();
     }
 
     /** Stops the server as part of a stop of the whole cluster, in which no node takes over. */
     ActionResult<Void> runWithCluster() {
-        return shutDown() instanceof ActionResult.Failed<Void> failed
-                ? failed
-                : parts.server().restoreFence(SHORT);
+        return shutDown() instanceof ActionResult.Failed<Void> failed ? failed : fence();
+    }
+
+    /** Restores the fence. A start by hand must also not empty the unlogged tables of a node that may be elected again. */
+    private ActionResult<Void> fence() {
+        ActionResult<Void> result = parts.server().restoreFence(SHORT);
+        if (RecoverySkip.isAllowed(state(), parts.self())
+                && parts.server()
+                                .restartSteps()
+                                .map(steps -> steps.lockCleanShutdown(SHORT))
+                                .orElse(null)
+                        instanceof ActionResult.Failed<?> failed) {
+            request.report("a start by hand may empty the unlogged tables: could not " + failed.reason());
+        }
+        return result;
     }
 
     private boolean isHolder() {

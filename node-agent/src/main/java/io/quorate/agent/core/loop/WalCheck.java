@@ -80,6 +80,17 @@ final class WalCheck {
                         : Optional.of("could not determine where the WAL ends, because replay is delayed or paused")));
     }
 
+    /**
+     * Checks a server that stays down after a clean shutdown, before its promise or its promotion. This marks nothing as
+     * damaged, because only a recovery shows for certain where the WAL ends.
+     */
+    Optional<String> beforeSkippingRecovery(WalPosition end) {
+        return collectEvidence(steps.orElseThrow(), true)
+                .or(() -> verify(Optional.of(end))
+                        ? Optional.empty()
+                        : Optional.of("the WAL ends at " + end + ", but this node is known to have flushed more"));
+    }
+
     /** Checks the lease holder. Only replayed WAL counts, because WAL that was merely received may be unreadable. */
     Optional<String> beforePromotion(BooleanSupplier isLeaseSafe, Duration stallLimit) {
         if (LostWal.isDamaged(view)) {

@@ -23,6 +23,8 @@ import java.util.Optional;
  *     cancelled after the shutdown
  * @param servedPosition the last WAL position that the server reported as primary; empty if anything but a planned stop
  *     has happened to the server since, or if the lease has been unsafe
+ * @param cleanShutdown the end of the WAL of a primary that was shut down cleanly, and that stays down to keep its unlogged
+ *     tables
  * @param flushedWal the furthest position that this node has observed as flushed, also under earlier agents
  * @param damagedIncarnation the incarnation that has lost flushed WAL, or that crash recovery has damaged
  * @param crashes the events that decide whether a crashed primary is restarted in place
@@ -62,6 +64,7 @@ public record NodeMemory(
         boolean canResumeRewind,
         boolean restartInPlace,
         Optional<WalPosition> servedPosition,
+        Optional<WalPosition> cleanShutdown,
         Optional<FlushedWal> flushedWal,
         Optional<Incarnation> damagedIncarnation,
         CrashHistory crashes,

@@ -48,8 +48,8 @@ final class CatalogPreflight {
             }
             new UnloggedTables(deadline.atMost(TABLES_LIMIT), draft.isComplete()).check(draft, catalog, stored);
         } catch (IOException e) {
-            draft.warnOfDataLoss("could not read the system catalogs, so the roles, the databases and the unlogged"
-                    + " tables, which lose their rows, were not checked: " + FailureText.of(e));
+            draft.warn("could not read the system catalogs, so the roles, the databases and the unlogged"
+                    + " tables were not checked: " + FailureText.of(e));
         }
     }
 

@@ -42,13 +42,13 @@ final class UnloggedTables {
             }
         }
         if (!withRows.isEmpty()) {
-            draft.warnOfDataLoss("these unlogged tables have rows, which the adoption deletes: "
+            draft.warnOfDataLoss("these unlogged tables have rows, which the standbys will not have: "
                     + names(withRows)
-                    + ". To keep the rows, run ALTER TABLE ... SET LOGGED first. If you set a table UNLOGGED again"
-                    + " afterwards, every failover or switchover empties it");
+                    + ". The adoption keeps the rows, but a failover or switchover empties the tables. To replicate a"
+                    + " table, run ALTER TABLE ... SET LOGGED");
         }
         if (!notExamined.isEmpty()) {
-            draft.warnOfDataLoss("could not determine whether unlogged tables have rows, which would be lost: "
+            draft.warnOfDataLoss("could not determine whether unlogged tables have rows, which a failover would lose: "
                     + names(notExamined));
         }
         draft.detail("unlogged tables are not replicated, and are empty after a failover or switchover");

@@ -1,8 +1,14 @@
 package io.quorate.agent.postgres.format;
 
+import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.Timeline;
+import io.quorate.consensus.model.WalPosition;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -15,6 +21,8 @@ import java.util.zip.CRC32C;
 public final class ControlFile {
     private static final int VERSION = 8;
     private static final int STATE = 16;
+    private static final int CHECKPOINT = 32;
+    private static final int REDO = 40;
     private static final int TIMELINE = 48;
     private static final int PREVIOUS_TIMELINE = 52;
     private static final int VERSION_OF_18 = 1800;
@@ -52,7 +60,41 @@ public final class ControlFile {
     }
 
     public static Optional<Instant> checkpointTime(byte[] control) {
-        return longAt(control, isAfter18(control) ? 112 : 104).map(Instant::ofEpochSecond);
+        return longAt(control, checkpointTimeAt(control)).map(Instant::ofEpochSecond);
+    }
+
+    private static int checkpointTimeAt(byte[] control) {
+        return isAfter18(control) ? 112 : 104;
+    }
+
+    /** Returns the start of the last checkpoint, or empty unless a primary was shut down cleanly and the CRC is valid. */
+    public static Optional<WalPosition> shutdownCheckpoint(byte[] control) {
+        return changed(control, _ -> {})
+                .map(ControlFile::wrap)
+                .filter(valid -> valid.getInt(STATE) == SHUT_DOWN && valid.getLong(CHECKPOINT) == valid.getLong(REDO))
+                .map(valid -> new WalPosition(
+                        new Timeline(Integer.toUnsignedLong(valid.getInt(TIMELINE))),
+                        new Lsn(valid.getLong(CHECKPOINT))));
+    }
+
+    /** Returns a copy that names the checkpoint of a {@link TimelineStart}, or empty if the file has no valid CRC. */
+    public static Optional<byte[]> withShutdownCheckpoint(byte[] control, WalPosition start, Instant time) {
+        int timeline = (int) start.timeline().number();
+        return changed(
+                control,
+                copy -> copy.putLong(CHECKPOINT, start.lsn().value())
+                        .putLong(REDO, start.lsn().value())
+                        .putInt(TIMELINE, timeline)
+                        .putInt(PREVIOUS_TIMELINE, timeline)
+                        .putLong(checkpointTimeAt(control), time.getEpochSecond()));
+    }
+
+    /**
+     * Writes the file durably and in place, because its inode is part of the data directory's identity. As in PostgreSQL,
+     * the write is atomic because the content fits into one sector.
+     */
+    public static void overwrite(Path file, byte[] control) throws IOException {
+        Files.write(file, control, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
     }
 
     public static Optional<Boolean> hasChecksums(byte[] control) {

@@ -18,7 +18,7 @@ import java.util.zip.CRC32C;
 public final class WalReader<E extends Exception> {
     private static final int PAGE = WalPage.DEFAULT_BYTES;
     private static final int RECORD_HEADER = WalRecord.Header.BYTES;
-    private static final int CHECKSUM_AT = 20;
+    static final int CHECKSUM_AT = 20;
 
     /** Supplies the pages of one lineage. */
     @FunctionalInterface

@@ -39,7 +39,7 @@ public record WalRecord(
     private static final int IMAGE_FOR_HINT = 0xA0;
     private static final int HEAP2 = 9;
     private static final int PRUNE = 0x10;
-    private static final Instant POSTGRES_EPOCH = Instant.parse("2000-01-01T00:00:00Z");
+    static final Instant POSTGRES_EPOCH = Instant.parse("2000-01-01T00:00:00Z");
 
     private static final int HAS_INFO = 0x80;
     private static final int HAS_DATABASE = 1;
@@ -190,8 +190,12 @@ public record WalRecord(
     /** Returns the time at which the record was written. The time of a checkpoint is truncated to seconds. */
     public Instant time() {
         return isCheckpoint()
-                ? Instant.ofEpochSecond(data.getLong(pageMagic > WalPage.MAGIC_OF_18 ? 72 : 64))
+                ? Instant.ofEpochSecond(data.getLong(checkpointTimeAt()))
                 : POSTGRES_EPOCH.plus(data.getLong(0), ChronoUnit.MICROS);
+    }
+
+    int checkpointTimeAt() {
+        return pageMagic > WalPage.MAGIC_OF_18 ? 72 : 64;
     }
 
     /** Checks whether this is the checkpoint with which a recovery from a backup has started a timeline. */

@@ -26,15 +26,25 @@ final class PrimaryStart {
     private static final Duration PROCESS_TIMEOUT = Duration.ofSeconds(30);
 
     private final ServerContext context;
-    private final WalPosition served;
+    private final Preparation preparation;
     private final BooleanSupplier isLeaseSafe;
     private final StartLocking locking;
     private final StartKeys keys;
     private final FencePassage passage;
 
-    PrimaryStart(ServerContext context, WalPosition served, BooleanSupplier isLeaseSafe) {
+    /** A step that runs behind the start lock while no server is running. */
+    @FunctionalInterface
+    interface Preparation {
+        /** Prepares the data, and returns a position that its shutdown checkpoint must have reached on the same timeline. */
+        WalPosition apply() throws IOException, OperationFailed, InterruptedException;
+
+        /** Reverts the step after a failed start. It may have been applied only in part, or not at all. */
+        default void undo() throws IOException {}
+    }
+
+    PrimaryStart(ServerContext context, Preparation preparation, BooleanSupplier isLeaseSafe) {
         this.context = context;
-        this.served = served;
+        this.preparation = preparation;
         this.isLeaseSafe = isLeaseSafe;
         this.locking = new StartLocking(context);
         this.keys = new StartKeys(context.files());
@@ -45,8 +55,9 @@ final class PrimaryStart {
         boolean isStarted = false;
         try (SlotTakeover slots = new SlotTakeover(context)) {
             locking.lock(deadline);
+            WalPosition served = preparation.apply();
             new ServerStart(context)
-                    .runAsPrimary((isLogPlain, libraries) -> launch(isLogPlain, libraries, deadline), deadline);
+                    .runAsPrimary((isLogPlain, libraries) -> launch(served, isLogPlain, libraries, deadline), deadline);
             unlock();
             slots.run(EpochSetting.lastIn(context.files().epoch()), deadline);
             isStarted = true;
@@ -58,9 +69,9 @@ final class PrimaryStart {
     }
 
     /** Makes one attempt. If this method returns, the fence is missing until the caller restores it. */
-    private Process launch(boolean isLogPlain, Optional<String> libraries, Deadline deadline)
+    private Process launch(WalPosition served, boolean isLogPlain, Optional<String> libraries, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        requireCleanShutdown(deadline);
+        requireCleanShutdown(served, deadline);
         keys.createForStart(context.writer());
         Process server = context.programs().startServerHeld(isLogPlain, libraries);
         // Closing the pipe without a line makes the process exit.
@@ -85,7 +96,8 @@ final class PrimaryStart {
     }
 
     /** Fails unless the data is as the primary's own shutdown left it. */
-    private void requireCleanShutdown(Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+    private void requireCleanShutdown(WalPosition served, Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
         ControlData control = context.programs().controlData(context.files().data(), deadline);
         if (!control.isShutDownAsPrimary()) {
             throw new OperationFailed("PostgreSQL did not shut down cleanly, or has been started since: its state is '"
@@ -113,6 +125,7 @@ final class PrimaryStart {
         } finally {
             passage.killServer();
         }
+        preparation.undo();
         unlock();
     }
 }

@@ -199,7 +199,7 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
 
     @Override
     public Optional<RestartSteps> restartSteps() {
-        return Optional.of(new LocalRestartSteps(context, own::requireOwned));
+        return Optional.of(new LocalRestartSteps(context, own::requireOwned, this::prepareStart));
     }
 
     @Override
@@ -250,15 +250,19 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     @Override
     public ActionResult<WalPosition> startFenced(Duration deadline, BooleanSupplier isOtherPrimaryUp) {
         return attempt("start", deadline, limit -> {
-            catchUp.stop();
-            own.acquire();
-            killLeftoverProgramsOnce();
-            // Read this before the system identifier, because updateClusterState writes them in the opposite order.
-            boolean mayBeRecorded = isHolder;
-            ReplacementDirectories.settleAll(context, own.clusterSystem(), mayBeRecorded, isPreparingReplacement.get());
-            FinalArchiveMark.record(context);
+            prepareStart();
             return new ServerStart(context).run(isOtherPrimaryUp, limit);
         });
+    }
+
+    private void prepareStart() throws IOException, OperationFailed, InterruptedException {
+        catchUp.stop();
+        own.acquire();
+        killLeftoverProgramsOnce();
+        // Read this before the system identifier, because updateClusterState writes them in the opposite order.
+        boolean mayBeRecorded = isHolder;
+        ReplacementDirectories.settleAll(context, own.clusterSystem(), mayBeRecorded, isPreparingReplacement.get());
+        FinalArchiveMark.record(context);
     }
 
     @Override

@@ -8,9 +8,7 @@ import io.quorate.agent.postgres.format.ControlFile;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.Optional;
 
@@ -50,20 +48,14 @@ public final class TargetTimeline {
         byte[] changed = ControlFile.withTimeline(original, ofCheckpoint, later.get())
                 .orElseThrow(() -> new CloneRequired("pg_rewind cannot rewind timeline " + later.get()
                         + ", which has no checkpoint, and pg_control has an unknown layout. This node will be cloned"));
-        write(files.control(), changed);
+        ControlFile.overwrite(files.control(), changed);
         return new TargetTimeline(files.control(), original, changed);
-    }
-
-    /** Writes in place, because the file's inode is part of the data directory's identity. */
-    private static void write(Path file, byte[] content) throws IOException {
-        Files.write(file, content, StandardOpenOption.WRITE);
-        WalFiles.sync(file);
     }
 
     /** Restores the original unless pg_rewind has replaced the file. */
     public void restore() throws IOException {
         if (!Arrays.equals(changed, original) && Arrays.equals(SmallFiles.readAllBytes(file), changed)) {
-            write(file, original);
+            ControlFile.overwrite(file, original);
         }
     }
 }

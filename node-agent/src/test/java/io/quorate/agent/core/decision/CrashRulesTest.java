@@ -183,6 +183,7 @@ class CrashRulesTest {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
+                Optional.empty(),
                 history,
                 LoginRepair.NONE,
                 0,

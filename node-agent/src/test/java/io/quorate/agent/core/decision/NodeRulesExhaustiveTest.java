@@ -64,7 +64,10 @@ class NodeRulesExhaustiveTest {
     void a_node_promotes_and_renews_only_with_a_running_guard() {
         everywhere((facts, action) -> switch (action) {
             case PROMOTE ->
-                (facts.guard() == Guard.ARMED || isRequestedInPause(facts)) && facts.receiver() == Receiver.CUT;
+                (facts.guard() == Guard.ARMED || isRequestedInPause(facts))
+                        && (facts.server() == Server.DOWN
+                                ? facts.is(Fact.SKIPS_RECOVERY)
+                                : facts.receiver() == Receiver.CUT);
             case RENEW, RENEW_TO_RESUME -> facts.guard() != Guard.DEAD && facts.allowsRenewal();
             default -> true;
         });

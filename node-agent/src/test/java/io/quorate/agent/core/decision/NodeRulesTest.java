@@ -91,6 +91,8 @@ class NodeRulesTest {
         assertRule("N30", ELECTED.with(Server.NO_DATA, Identity.NONE_RECORDED));
         assertRule("N32", ELECTED.with(Server.DOWN));
         assertRule("N38", PRIMARY.with(Server.DOWN, Fact.MAY_KEEP_TIMELINE));
+        assertRule("N38", PRIMARY.with(Server.DOWN, Fact.MAY_KEEP_TIMELINE, Fact.SKIPS_RECOVERY));
+        assertRule("N110", PRIMARY.with(Server.DOWN, Fact.SKIPS_RECOVERY));
         assertRule("N33", ELECTED.with(Receiver.ELSEWHERE));
         assertRule("N34", ELECTED);
         assertRule("N39", ELECTED.with(Guard.IDLE));
@@ -108,6 +110,9 @@ class NodeRulesTest {
     @Test
     void a_standby_stops_its_wal_receiver_once_for_an_election_and_never_streams_from_a_former_primary() {
         assertRule("N46", STANDBY_IN_ELECTION);
+        assertRule("N111", STANDBY_IN_ELECTION.with(Server.DOWN, Fact.SKIPS_RECOVERY));
+        assertRule("N112", STANDBY_IN_ELECTION.with(Server.DOWN, Fact.SKIPS_RECOVERY, Fact.CUT_KNOWN));
+        assertRule("N112", STANDBY_IN_ELECTION.with(Standing.OTHERS, Server.DOWN, Fact.SKIPS_RECOVERY));
         assertRule("N99", STANDBY_IN_ELECTION.with(Fact.CUT_KNOWN, Receiver.CUT));
         assertRule("N66", STANDBY.with(Fact.DOUBTED, Fact.MISSES_PRIMARY));
         assertRule("N67", STANDBY.with(Fact.DOUBTED, Fact.MISSES_PRIMARY, Fact.CUT_KNOWN));

@@ -90,7 +90,7 @@ class AdoptionCheckIT {
                         .toList());
         assertThat(stopped.changes()).isEqualTo(running.changes());
         assertThat(stopped.lines(false).get(0))
-                .startsWith("warning: these unlogged tables have rows, which the adoption deletes: "
+                .startsWith("warning: these unlogged tables have rows, which the standbys will not have: "
                         + "appdb.public.Größe \"x\", appdb.public.moved, appdb.cache.renamed, postgres.public.many_1,")
                 .contains("and 8 more (--all lists them)");
         assertThat(preflight(CHOICES).check(true, LIMIT).warnings().get(0)).contains("many_9");

@@ -171,7 +171,6 @@ class UpgradeReadinessIT {
         serve(a, "wal_retrieve_retry_interval = 100ms\n");
         subscribe();
         a.execute("ALTER SYSTEM SET max_logical_replication_workers = 4");
-        a.execute("CREATE UNLOGGED TABLE cache AS SELECT 1 AS i");
         a.execute("CREATE DATABASE \"odd db\"");
         a.executeIn("odd db", "CREATE TABLE feed (i int)");
         a.executeIn("odd db", createSubscription("slot_name = paused, copy_data = false, enabled = false"));
@@ -207,8 +206,7 @@ class UpgradeReadinessIT {
                 .containsExactly("paused");
         String resume = "ALTER SUBSCRIPTION \"it's\" ENABLE;";
         assertThat(warnings(findings, true)).isEmpty();
-        assertThat(warnings(findings, false)).contains("continues afterwards", resume, "public.cache");
-        assertThat(a.query("SELECT count(*) FROM cache")).containsExactly("0");
+        assertThat(warnings(findings, false)).contains("continues afterwards", resume);
         a.executeIn("odd db", resume);
         servers.await(
                 () -> a.queryIn("odd db", ROWS).equals(List.of("3 4 5 6")), () -> "the disabled subscription resumes");

@@ -37,8 +37,6 @@ final class UpgradeDataCheck {
             + " WHERE NOT datallowconn AND datname <> 'template0' AND datconnlimit <> -2 ORDER BY 1";
     private static final String NOT_LIBC = "SELECT quote_ident(datname) FROM pg_database d"
             + " WHERE datallowconn AND to_jsonb(d) ->> 'datlocprovider' <> 'c' ORDER BY 1";
-    private static final String UNLOGGED = "SELECT oid::regclass::text FROM pg_class"
-            + " WHERE relpersistence = 'u' AND relkind IN ('r', 'S') ORDER BY 1";
 
     private final UpgradeFindings found;
     private final int present;
@@ -113,11 +111,5 @@ final class UpgradeDataCheck {
                                     + " call functions that do not set their own: " + names
                                     + ". Unless all names in a function are schema-qualified, run ALTER FUNCTION ... SET search_path"));
         }
-        // Every start of a node goes through recovery, which resets unlogged relations.
-        ifAny(
-                names(session, UNLOGGED),
-                names -> found.warning(
-                        "these unlogged relations in database " + database + " are reset, as by every restart: " + names
-                                + ". Run ALTER TABLE ... SET LOGGED first to keep their contents"));
     }
 }
