@@ -426,7 +426,8 @@ public final class Agent implements AutoCloseable {
         });
         local.upkeep().ifPresent(server -> {
             new ServerReconciler(config.node(), log, board, journal, server).start(scheduler);
-            new ArchiveReconciler(config.node(), log, board, journal, server.archive()).start(scheduler);
+            opened(new ArchiveReconciler(config.node(), log, board, journal, server.archive()))
+                    .start(scheduler);
         });
         var settings = opened(SettingsReconciler.start(scheduler, config.node(), log, local.settings()));
         // This subscription comes last, so that the server knows a settings version before a task acts on it.

@@ -27,7 +27,7 @@ import java.util.Optional;
 /**
  * Reconciles the WAL archive. Runs on its own thread, {@code archive}, because the user's archive command may be slow.
  */
-public final class ArchiveReconciler {
+public final class ArchiveReconciler implements AutoCloseable {
 
     /** For this long after a promotion, the server is checked at every interval if there is work. */
     private static final Duration TAKEOVER = Duration.ofSeconds(30);
@@ -54,6 +54,11 @@ public final class ArchiveReconciler {
     private static final int PAUSE_FACTOR = 30;
 
     private static final Duration MAX_PAUSE = Duration.ofSeconds(30);
+
+    /** The time between two updates of the slot with which a standby retains unarchived WAL. */
+    private static final Duration SLOT_INTERVAL = Duration.ofSeconds(10);
+
+    private static final Duration EXIT_LIMIT = Duration.ofSeconds(1);
     private static final Duration LIMIT = Duration.ofSeconds(5);
 
     private final NodeId self;
@@ -65,6 +70,7 @@ public final class ArchiveReconciler {
     private Optional<Promotion> checkedPromotion = Optional.empty();
     private long promotedAtNanos;
     private long checkedAtNanos;
+    private long slotCheckedAtNanos = System.nanoTime() - SLOT_INTERVAL.toNanos();
     private long checkedSettings;
     private long settingsChangedAtNanos = System.nanoTime() - TAKEOVER.toNanos();
     private Duration pause = Duration.ZERO;
@@ -81,10 +87,17 @@ public final class ArchiveReconciler {
         scheduler.start(task);
     }
 
+    @Override
+    public void close() throws IOException {
+        task.close();
+        archive.prepareAgentExit(EXIT_LIMIT);
+    }
+
     private boolean reconcile() throws IOException {
         ClusterState state = log.applied().state();
         Optional<NodeId> primary = state.primary().map(Promotion::holder);
         archive.refreshMark();
+        reconcileSlot(state, primary);
         if (primary.isEmpty() || state.isInMaintenance(self)) {
             return false;
         }
@@ -102,6 +115,27 @@ public final class ArchiveReconciler {
             pause = Duration.ofNanos(Math.min(PAUSE_FACTOR * used, MAX_PAUSE.toNanos()));
         }
         return !isWithin(TAKEOVER, promotedAtNanos) && !mayStartArchiving();
+    }
+
+    /**
+     * Retains the unarchived WAL on a standby. The slot is dropped where nothing would advance it, and left alone during a
+     * change of the primary, in which no WAL arrives.
+     */
+    private void reconcileSlot(ClusterState state, Optional<NodeId> primary) throws IOException {
+        if (isWithin(SLOT_INTERVAL, slotCheckedAtNanos)) {
+            return;
+        }
+        long previous = slotCheckedAtNanos;
+        // After a failure, the next attempt waits for the interval too, so the failure does not block the other work.
+        slotCheckedAtNanos = System.nanoTime();
+        boolean hasQueried = (state.isInMaintenance(self) || state.isFollowing())
+                ? archive.releaseUnarchivedWal(LIMIT)
+                : state.established().isPresent()
+                        && primary.isPresent()
+                        && archive.retainUnarchivedWal(!primary.get().equals(self), LIMIT);
+        if (!hasQueried) {
+            slotCheckedAtNanos = previous;
+        }
     }
 
     /**

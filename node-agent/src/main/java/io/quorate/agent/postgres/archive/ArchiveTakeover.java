@@ -29,15 +29,14 @@ import java.util.stream.Stream;
  * step, recovery from an earlier base backup would end at the first missing file.
  */
 public final class ArchiveTakeover {
-    /**
-     * Queries whether archiving is enabled, the current segment, which is NULL in recovery, and archive_command.
-     * archive_library exists since PostgreSQL 15.
-     */
-    private static final String ARCHIVING_QUERY =
-            "SELECT current_setting('archive_mode') <> 'off' AND " + ArchivePlaceholder.IS_ABSENT
-                    + " AND (current_setting('archive_command') <> '' OR COALESCE(current_setting('archive_library', true), '') <> ''),"
-                    + " CASE WHEN NOT pg_is_in_recovery() THEN pg_walfile_name(pg_current_wal_lsn()) END,"
-                    + " current_setting('archive_command')";
+    /** An SQL condition: the server archives its WAL while it is a primary. archive_library exists since PostgreSQL 15. */
+    static final String IS_ARCHIVING = "current_setting('archive_mode') <> 'off' AND " + ArchivePlaceholder.IS_ABSENT
+            + " AND (current_setting('archive_command') <> '' OR COALESCE(current_setting('archive_library', true), '') <> '')";
+
+    /** Queries whether archiving is enabled, the current segment, which is NULL in recovery, and archive_command. */
+    private static final String ARCHIVING_QUERY = "SELECT " + IS_ARCHIVING + ","
+            + " CASE WHEN NOT pg_is_in_recovery() THEN pg_walfile_name(pg_current_wal_lsn()) END,"
+            + " current_setting('archive_command')";
 
     private final ServerContext context;
     private final WalSegments wal;

@@ -39,7 +39,8 @@ public final class UpstreamConfig {
     /** The first major version whose libpq can refuse to send a password in clear text without channel binding. */
     public static final int FIRST_WITH_REQUIRE_AUTH = 16;
 
-    private static final String SLOT_PREFIX = "quorate_";
+    /** The prefix of the replication slots that belong to Quorate. */
+    public static final String SLOT_PREFIX = "quorate_";
 
     private static final String TLS_REQUIRED = " sslmode=require channel_binding=require";
 

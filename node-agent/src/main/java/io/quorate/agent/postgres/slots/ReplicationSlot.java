@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.slots;
 
 import io.quorate.agent.core.observation.SlotReport;
+import io.quorate.agent.postgres.archive.ArchiveSlot;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SettingsRules;
 import io.quorate.agent.postgres.session.ServerSession;
@@ -47,6 +48,8 @@ record ReplicationSlot(
             + " COALESCE(confirmed_flush_lsn, restart_lsn)::text, catalog_xmin::text,"
             + " wal_status = 'lost', (to_jsonb(s) ->> 'failover')::boolean, (to_jsonb(s) ->> 'synced')::boolean,"
             + " temporary, active FROM pg_replication_slots s";
+
+    private static final String CONFIGURATION_LIMIT_EXCEEDED = "53400";
 
     /** Returns the server's replication slots by name. */
     static Map<String, ReplicationSlot> readAll(ServerSession session) throws SQLException {
@@ -135,12 +138,30 @@ record ReplicationSlot(
      */
     static void createPlaceholder(ServerContext context, ServerSession session, String name) throws SQLException {
         if (!readAll(session).containsKey(name) && fitsPlaceholder(context, session)) {
-            session.rows("SELECT slot_name FROM pg_create_physical_replication_slot(?)", name);
+            createPhysical(session, name, false);
+        }
+    }
+
+    /**
+     * Creates a physical slot. If none is free, the {@link ArchiveSlot} gives way, so that it needs no slot beyond those that
+     * are reserved for the nodes.
+     */
+    static void createPhysical(ServerSession session, String name, boolean reservesWal) throws SQLException {
+        String create = "SELECT slot_name FROM pg_create_physical_replication_slot(?, " + reservesWal + ")";
+        try {
+            session.rows(create, name);
+        } catch (SQLException e) {
+            if (!CONFIGURATION_LIMIT_EXCEEDED.equals(e.getSQLState())) {
+                throw e;
+            }
+            ArchiveSlot.drop(session);
+            session.rows(create, name);
         }
     }
 
     static boolean fitsPlaceholder(ServerContext context, ServerSession session) throws SQLException {
         Set<String> present = readAll(session).keySet();
+        present.remove(ArchiveSlot.NAME);
         return maximum(session) > Math.max(present.size(), countForeign(present) + standbys(context));
     }
 

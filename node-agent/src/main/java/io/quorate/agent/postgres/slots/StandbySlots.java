@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.slots;
 
+import io.quorate.agent.postgres.archive.ArchiveSlot;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.rewind.SourceWal;
@@ -89,7 +90,7 @@ public final class StandbySlots {
         for (NodeId standby : standbys) {
             String slot = UpstreamConfig.slotOf(standby, moves);
             if (!present.contains(slot)) {
-                session.rows("SELECT slot_name FROM pg_create_physical_replication_slot(?, true)", slot);
+                ReplicationSlot.createPhysical(session, slot, true);
             }
         }
     }
@@ -192,12 +193,12 @@ public final class StandbySlots {
                 slot);
     }
 
-    /** Returns the slots that belong to Quorate, by name. */
+    /** Returns the slots of the nodes, by name. */
     private static Map<String, Slot> present(ServerSession session) throws SQLException {
         Map<String, Slot> present = new HashMap<>();
         for (var row : session.rows(QUERY)) {
             row.get(0)
-                    .filter(UpstreamConfig::isOurSlot)
+                    .filter(name -> UpstreamConfig.isOurSlot(name) && !name.equals(ArchiveSlot.NAME))
                     .ifPresent(name -> present.put(name, new Slot(isTrue(row.get(1)), isTrue(row.get(2)))));
         }
         return present;
