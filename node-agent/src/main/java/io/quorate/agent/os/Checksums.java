@@ -81,12 +81,14 @@ public final class Checksums {
             "settings.conf",
             "settings.refused.conf",
             "settings.started.conf",
+            "slot_limit.conf",
             "slot_sync.conf",
             "slots.txt",
             "slots_dropped_after_epoch.txt",
             "system_identifier",
             "tls.passed-over.conf",
-            "unfinished.incarnation");
+            "unfinished.incarnation",
+            "verified_slots.txt");
 
     /** The names of the files that have a checksum. */
     public static final Set<String> NAMES =

@@ -1,5 +1,6 @@
 package io.quorate.agent.feature.adoption;
 
+import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.RawText;
 import io.quorate.agent.postgres.config.ConfigTree;
 import io.quorate.agent.postgres.config.HbaText;
@@ -11,7 +12,7 @@ import io.quorate.agent.postgres.config.SettingsRules;
 import io.quorate.agent.postgres.config.UserFiles;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.SettingsCopy;
-import io.quorate.agent.postgres.session.UpstreamConfig;
+import io.quorate.agent.postgres.slots.SlotFiles;
 import io.quorate.common.LikelySecrets;
 import io.quorate.consensus.model.PermanentSlot;
 import io.quorate.consensus.model.PostgresSettings;
@@ -145,18 +146,17 @@ public record AdoptedSettings(
         return former.file();
     }
 
-    /** Returns the names of the server's replication slots, other than those of Quorate's nodes. */
+    /** Returns the names of the server's replication slots, other than those of Quorate's nodes and PostgreSQL's own. */
     static List<String> slots(ServerFiles files) throws IOException {
         Path directory = files.data().resolve("pg_replslot");
         if (Files.notExists(directory)) {
             return List.of();
         }
-        try (Stream<Path> entries = Files.list(directory)) {
-            return entries.map(entry -> String.valueOf(entry.getFileName()))
-                    .filter(name -> !name.contains(".") && !UpstreamConfig.isOurSlot(name))
-                    .sorted()
-                    .toList();
-        }
+        SlotFiles slots = new SlotFiles(files.data(), DurableFiles.ofAgent());
+        boolean hasOwn = slots.hasConflictDetectionSlot();
+        return slots.userSlots().stream()
+                .filter(name -> !name.contains(".") && !(hasOwn && name.equals(SlotFiles.CONFLICT_DETECTION)))
+                .toList();
     }
 
     /** Collects the parameters. The last value for each name takes effect. */

@@ -49,6 +49,16 @@ public record ServerFiles(Path data, Path state) {
         return state.resolve("standby_slots.conf");
     }
 
+    /** Returns the file with the default of {@code max_slot_wal_keep_size}. */
+    public Path slotWalLimit() {
+        return state.resolve("slot_limit.conf");
+    }
+
+    /** Returns the file with the synchronized copies that are known to be consistent without a serialized snapshot. */
+    public Path verifiedSlots() {
+        return state.resolve("verified_slots.txt");
+    }
+
     /** Returns the file that makes a standby synchronize the primary's failover slots. */
     public Path slotSynchronization() {
         return state.resolve("slot_sync.conf");

@@ -79,6 +79,11 @@ public final class MajorVersions {
         return major >= 19;
     }
 
+    /** Returns true if this version reserves the slot name {@code pg_conflict_detection}. */
+    public static boolean hasConflictDetectionSlot(int major) {
+        return major >= 19;
+    }
+
     /** Returns true if standbys of this version can synchronize logical slots. */
     public static boolean hasFailoverSlots(int major) {
         return major >= 17;

@@ -46,8 +46,8 @@ public final class UpstreamSwitch {
             throw new OperationFailed(conflict.get());
         }
         try {
-            CrossingRecord record = followUnlessBlocked(
-                    upstream, dropSlotsAfterDemotion(deadline) ? Deadline.in(AFTER_RESTART) : deadline);
+            boolean hasRestarted = dropSlotsAfterDemotion(deadline) || dropConflictDetectionSlot(deadline);
+            CrossingRecord record = followUnlessBlocked(upstream, hasRestarted ? Deadline.in(AFTER_RESTART) : deadline);
             if (record.exists()) {
                 record.discard();
                 if (followUnlessBlocked(upstream, Deadline.in(AFTER_RESTART)).exists()) {
@@ -139,6 +139,25 @@ public final class UpstreamSwitch {
         context.writer().write(done, epoch);
         seen.block(lost, Deadline.in(AFTER_RESTART));
         return hasSlots;
+    }
+
+    /**
+     * Restarts the server without {@link SlotFiles#CONFLICT_DETECTION}, and returns true if it had that slot. A start drops
+     * the slot only if it is already known that this node will be a standby.
+     */
+    private boolean dropConflictDetectionSlot(Deadline deadline)
+            throws IOException, SQLException, OperationFailed, InterruptedException {
+        SlotFiles slots = new SlotFiles(context.files().data(), context.writer());
+        if (!slots.hasConflictDetectionSlot()) {
+            return false;
+        }
+        try (ServerSession session = context.sessions().openQuickly(deadline)) {
+            var _ = requireStandby(session);
+        }
+        new ServerStop(context).run(deadline);
+        slots.drop(SlotFiles.CONFLICT_DETECTION);
+        new ServerStart(context).run(Deadline.in(StandbyRestart.REPLAY_STALL_TIMEOUT));
+        return true;
     }
 
     /** Returns true if the primary has changed, and the new one accepts no clients until standbys have confirmed its WAL. */

@@ -16,8 +16,10 @@ import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.WalSegments;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.PermanentSlot;
+import io.quorate.consensus.model.Switchover;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,9 +48,18 @@ public final class SlotCopies {
 
     private static final String SNAPSHOTS = "pg_logical/snapshots";
     private static final String SNAPSHOT_LSN = "replace(split_part(f, '.', 1), '-', '/')::pg_lsn";
-    private static final String FIRST_SNAPSHOT = "SELECT f FROM pg_replication_slots s, pg_ls_dir('" + SNAPSHOTS
+
+    /** Queries the first serialized snapshot from which a slot can start to decode. */
+    static final String FIRST_SNAPSHOT = "SELECT f FROM pg_replication_slots s, pg_ls_dir('" + SNAPSHOTS
             + "', true, false) f WHERE s.slot_name = ? AND f ~ '^[0-9A-F]+-[0-9A-F]+[.]snap$' AND " + SNAPSHOT_LSN
             + " BETWEEN s.restart_lsn AND s.confirmed_flush_lsn ORDER BY " + SNAPSHOT_LSN + " LIMIT 1";
+
+    private static final String READ_SNAPSHOT = "SELECT encode(pg_read_binary_file('" + SNAPSHOTS + "/' || ?), 'hex')";
+
+    /** Tests that a slot still begins at a position. A slot that is being created has no confirmed position. */
+    private static final String STARTS_AT = "SELECT EXISTS (SELECT FROM pg_replication_slots"
+            + " WHERE slot_name = ? AND restart_lsn = ?::pg_lsn AND confirmed_flush_lsn IS NOT NULL)";
+
     /**
      * The number of attempts to read a consistent copy. A slot advances at most every few seconds, so a few attempts
      * are enough.
@@ -150,21 +161,34 @@ public final class SlotCopies {
         for (List<Optional<String>> name : upstream.rows(FIRST_SNAPSHOT, slot)) {
             String file = name.get(0).orElseThrow();
             copy.append('\n').append(file).append('\n');
-            copy.append(upstream.text("SELECT encode(pg_read_binary_file('" + SNAPSHOTS + "/' || ?), 'hex')", file));
+            copy.append(upstream.text(READ_SNAPSHOT, file));
         }
-        // restart_lsn only moves forward, so an unchanged value means that the snapshot matches the state. A slot that
-        // is still being created has no confirmed position.
-        if (!upstream.isTrue(
-                "SELECT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = ? AND restart_lsn = ?::pg_lsn"
-                        + " AND confirmed_flush_lsn IS NOT NULL)",
-                slot,
-                restartLsn(state.get()).toString())) {
+        // restart_lsn only moves forward, so an unchanged value means that the snapshot matches the state.
+        if (!upstream.isTrue(STARTS_AT, slot, restartLsn(state.get()).toString())) {
             return false;
         }
         InputLimit.FILE_BYTES.require(copy.length(), "the copy of slot " + slot);
         context.writer().makeDirectory(context.files().stagedSlots());
         context.writer().write(staged(slot), copy.toString());
         return true;
+    }
+
+    /** Gives the running server the first snapshot of the primary's slot, unless that slot has left the given start. */
+    void fetchSnapshot(ServerSession primary, String slot, String start) throws IOException, SQLException {
+        for (List<Optional<String>> name : primary.rows(FIRST_SNAPSHOT, slot)) {
+            String file = name.get(0).orElseThrow();
+            String content = primary.text(READ_SNAPSHOT, file);
+            if (primary.isTrue(STARTS_AT, slot, start)) {
+                writeSnapshot(file, content);
+            }
+        }
+    }
+
+    private void writeSnapshot(String file, String hex) throws IOException {
+        context.writer()
+                .write(
+                        context.files().data().resolve(SNAPSHOTS).resolve(file),
+                        HexFormat.of().parseHex(hex));
     }
 
     void unstage(String slot) throws IOException {
@@ -185,9 +209,23 @@ public final class SlotCopies {
             SlotFiles slots = new SlotFiles(context.files().data(), context.writer());
             slots.markFailoverSlotsSynchronized();
             dropCopiesIfDelayed(slots, staged, deadline);
+            if (slots.hasConflictDetectionSlot() && isStartingAsStandby()) {
+                slots.drop(SlotFiles.CONFLICT_DETECTION);
+            }
         } catch (IOException | OperationFailed | RuntimeException e) {
             logCopyFailure(e);
         }
+    }
+
+    /** Returns true if another node has the lease or is about to get it. A primary also starts in recovery. */
+    private boolean isStartingAsStandby() {
+        return context.cluster()
+                .get()
+                .flatMap(state -> state.switchover()
+                        .map(Switchover::to)
+                        .or(() -> state.lease().map(Lease::holder)))
+                .filter(next -> !next.equals(context.settings().node()))
+                .isPresent();
     }
 
     /**
@@ -236,8 +274,7 @@ public final class SlotCopies {
                     context.slotMarks().markInvalid(slot);
                 }
                 if (copy.size() > 1) {
-                    Path snapshot = context.files().data().resolve(SNAPSHOTS).resolve(copy.get(1));
-                    context.writer().write(snapshot, HexFormat.of().parseHex(copy.get(2)));
+                    writeSnapshot(copy.get(1), copy.get(2));
                 }
                 Path incomplete = temporaryDirectory(slot);
                 context.writer().makeDirectory(incomplete);

@@ -2,6 +2,8 @@ package io.quorate.agent.postgres.slots;
 
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.SmallFiles;
+import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
+import io.quorate.agent.postgres.format.MajorVersions;
 import io.quorate.agent.postgres.format.SlotState;
 import io.quorate.agent.postgres.session.UpstreamConfig;
 import java.io.IOException;
@@ -14,13 +16,21 @@ import java.util.stream.Stream;
 
 /** Accesses the replication slots of a stopped server, which are directories in {@code pg_replslot}. */
 public final class SlotFiles {
+    /**
+     * The slot that PostgreSQL 19 creates for subscriptions with {@code retain_dead_tuples}. Only a primary advances it, and
+     * SQL cannot drop it. On a standby, its {@code xmin} would hold back vacuum on the primary through the feedback.
+     */
+    public static final String CONFLICT_DETECTION = "pg_conflict_detection";
+
     /** PostgreSQL removes slot directories with this suffix at startup (slot.c, StartupReplicationSlots). */
     private static final String TEMPORARY_SUFFIX = ".tmp";
 
+    private final Path dataDirectory;
     private final Path directory;
     private final DurableFiles writer;
 
     public SlotFiles(Path dataDirectory, DurableFiles writer) {
+        this.dataDirectory = dataDirectory;
         this.directory = dataDirectory.resolve("pg_replslot");
         this.writer = writer;
     }
@@ -35,7 +45,15 @@ public final class SlotFiles {
         }
     }
 
-    /** Drops the physical slots that retain WAL for the other nodes, and returns their names. */
+    /** Returns true if the server has {@link #CONFLICT_DETECTION}. Before version 19, a user's slot can have that name. */
+    public boolean hasConflictDetectionSlot() throws IOException {
+        return Files.exists(directory.resolve(CONFLICT_DETECTION))
+                && DataDirectoryProbe.majorVersion(dataDirectory)
+                        .filter(MajorVersions::hasConflictDetectionSlot)
+                        .isPresent();
+    }
+
+    /** Drops the physical slots that retain WAL for the other nodes or for the archive, and returns their names. */
     public List<String> dropNodeSlots() throws IOException {
         List<String> dropped = new ArrayList<>();
         for (String name : names()) {

@@ -12,6 +12,7 @@ import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PermanentSlot;
+import io.quorate.consensus.model.Promotion;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -89,14 +90,45 @@ public final class SlotTakeover implements AutoCloseable {
      */
     private List<PermanentSlot> slotsAtRisk() throws IOException {
         Set<String> known = context.slotMarks().slots();
-        boolean wasPrimary = context.cluster().get().stream()
-                .flatMap(state -> state.history().stream())
-                .anyMatch(promotion -> promotion.epoch().equals(previousEpoch)
-                        && promotion.holder().equals(context.settings().node()));
+        boolean wasPrimary =
+                previousPrimary().equals(Optional.of(context.settings().node()));
         return context.shared().recorded().settings().slots().stream()
                 .filter(slot ->
                         known.contains(slot.name()) || !(wasPrimary || (slot.isLogical() && wasWithoutDecoding)))
                 .toList();
+    }
+
+    private Optional<NodeId> previousPrimary() {
+        return context.cluster().get().stream()
+                .flatMap(state -> state.history().stream())
+                .filter(promotion -> promotion.epoch().equals(previousEpoch))
+                .map(Promotion::holder)
+                .findFirst();
+    }
+
+    /**
+     * Drops the copies from which a consumer could miss transactions, so that they count as lost. A primary that starts
+     * again has its own slots, although they are flagged as synchronized.
+     */
+    private void dropUnverifiedCopies(Deadline deadline) throws IOException, SQLException {
+        SynchronizedCopies verification = new SynchronizedCopies(context);
+        if (previousPrimary()
+                        .filter(node -> !node.equals(context.settings().node()))
+                        .isEmpty()
+                || !verification.mayBeAffected()
+                || !ConsumerSlots.hasSlots(context)) {
+            return;
+        }
+        try (ServerSession session = context.sessions().openQuickly(deadline)) {
+            for (ReplicationSlot copy : ReplicationSlot.readAll(session).values()) {
+                if (verification.isUnverified(session, copy)) {
+                    if (context.slotMarks().slots().contains(copy.name())) {
+                        context.slotMarks().markInvalid(copy.name());
+                    }
+                    ReplicationSlot.drop(session, copy.name());
+                }
+            }
+        }
     }
 
     @Override
@@ -120,8 +152,10 @@ public final class SlotTakeover implements AutoCloseable {
             if (!wanted.isEmpty()) {
                 context.slotMarks().takeOver(previousEpoch, epoch, wanted);
             }
+            Deadline limit = deadline.atMost(LIMIT);
+            dropUnverifiedCopies(limit);
             if (!wanted.isEmpty() || !new SeenSlots(context).names().isEmpty()) {
-                takeOver(wanted, invalid, epoch, deadline.atMost(LIMIT));
+                takeOver(wanted, invalid, epoch, limit);
             }
         } catch (IOException | SQLException | RuntimeException e) {
             LOG.atWarn()

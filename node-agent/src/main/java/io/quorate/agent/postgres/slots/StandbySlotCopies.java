@@ -258,6 +258,13 @@ final class StandbySlotCopies {
         if (!isBehind(copy, original) && !original.isActive()) {
             FailoverSlots.catchUpWith(check.primary(), copy);
         }
+        SynchronizedCopies verification = new SynchronizedCopies(context);
+        if (verification.isUnverified(check.session(), copy)) {
+            verification.complete(check.primary(), original, copy);
+            if (verification.isUnverified(check.session(), copy)) {
+                return Optional.of(AWAITS_CONSUMER);
+            }
+        }
         return validate(check, original, copy, isPermanent);
     }
 
