@@ -31,7 +31,7 @@ public enum Check {
     GUARD(Source.AGENT),
     /** Checks that the node knows a Raft leader, and how many Raft log entries it lags behind the other nodes. */
     RAFT(Source.AGENT, Unit.COUNT, 10, 100),
-    /** Checks the largest amount of WAL that is retained for a replication slot. */
+    /** Checks the largest amount of WAL that is retained for a replication slot; see {@link Limits#ofSlots}. */
     SLOTS(Source.AGENT, Unit.BYTES, 1L << 30, 10L << 30),
     /** Checks the number of WAL segments that are waiting to be archived. */
     ARCHIVE(Source.AGENT, Unit.COUNT, 16, 128),

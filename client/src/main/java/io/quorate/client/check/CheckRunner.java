@@ -87,7 +87,11 @@ public final class CheckRunner {
             case LAG -> StateChecks.lag(status, member, limits.of(check));
             case GUARD -> fromAgentReport(member, reply -> AgentChecks.guard(status, reply));
             case RAFT -> fromAgentReport(member, reply -> AgentChecks.raft(reply, raftStatistics(), limits.of(check)));
-            case SLOTS -> fromAgentReport(member, reply -> AgentChecks.slots(reply, limits.of(check)));
+            case SLOTS ->
+                fromAgentReport(
+                        member,
+                        reply -> AgentChecks.slots(
+                                reply, limits.ofSlots(reply.getServer().getSlotWalLimitBytes())));
             case ARCHIVE -> fromAgentReport(member, reply -> AgentChecks.archive(status, reply, limits.of(check)));
             case DISK -> fromAgentReport(member, reply -> AgentChecks.disk(reply, limits.of(check)));
             case LOAD -> fromAgentReport(member, AgentChecks::protection);

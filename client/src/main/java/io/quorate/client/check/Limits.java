@@ -2,24 +2,18 @@ package io.quorate.client.check;
 
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.EnumMap;
-import java.util.Map;
-import java.util.Objects;
+import java.util.List;
 import java.util.stream.Collectors;
 
 /** The thresholds of all checks that have thresholds. */
 public final class Limits {
-    private final Map<Check, Thresholds> thresholds = new EnumMap<>(Check.class);
+    private final List<Limit> warnings;
+    private final List<Limit> criticals;
 
     /** Creates the default thresholds, overridden by the given limits. */
     public Limits(Collection<Limit> warnings, Collection<Limit> criticals) {
-        for (Check check : Check.values()) {
-            check.defaultThresholds().ifPresent(defaults -> thresholds.put(check, defaults));
-        }
-        warnings.forEach(limit -> thresholds.computeIfPresent(
-                limit.check(), (check, old) -> new Thresholds(old.unit(), limit.value(), old.critical())));
-        criticals.forEach(limit -> thresholds.computeIfPresent(
-                limit.check(), (check, old) -> new Thresholds(old.unit(), old.warning(), limit.value())));
+        this.warnings = List.copyOf(warnings);
+        this.criticals = List.copyOf(criticals);
     }
 
     /**
@@ -28,7 +22,35 @@ public final class Limits {
      * @param check a check that has thresholds
      */
     Thresholds of(Check check) {
-        return Objects.requireNonNull(thresholds.get(check), check::word);
+        return overridden(check, check.defaultThresholds().orElseThrow());
+    }
+
+    /**
+     * Returns the thresholds for the slots of a server. The defaults grow in proportion if the server's limit is above the
+     * default CRITICAL threshold.
+     *
+     * @param limitBytes the value of {@code max_slot_wal_keep_size}, or 0 if there is no limit or it is unknown
+     */
+    Thresholds ofSlots(long limitBytes) {
+        Thresholds least = Check.SLOTS.defaultThresholds().orElseThrow();
+        long critical = Math.max(least.critical(), limitBytes);
+        long warning = critical / (least.critical() / least.warning());
+        return overridden(Check.SLOTS, new Thresholds(least.unit(), warning, critical));
+    }
+
+    private Thresholds overridden(Check check, Thresholds defaults) {
+        return new Thresholds(
+                defaults.unit(),
+                last(warnings, check, defaults.warning()),
+                last(criticals, check, defaults.critical()));
+    }
+
+    private static long last(List<Limit> limits, Check check, long otherwise) {
+        return limits.reversed().stream()
+                .filter(limit -> limit.check() == check)
+                .map(Limit::value)
+                .findFirst()
+                .orElse(otherwise);
     }
 
     /** One threshold from the command line. */

@@ -250,6 +250,10 @@ class CheckRunnerTest {
                         WARNING,
                         "2.0 GB of WAL retained for slot report; inactive slots: report",
                         reply -> slots(reply, slot("report").setActive(false).setRetainedBytes(2L << 30))),
+                hostCase("slots", OK, "15 GB of WAL retained for slot report", reply -> limited(reply, 15, 200)),
+                hostCase("slots", WARNING, "21 GB of WAL retained for slot report", reply -> limited(reply, 21, 200)),
+                hostCase("slots", CRITICAL, "41 GB of WAL retained for slot report", reply -> limited(reply, 41, 40)),
+                hostCase("slots", OK, "1.0 GB of WAL retained for slot report", reply -> limited(reply, 1, 2)),
                 hostCase(
                         "slots",
                         CRITICAL,
@@ -287,6 +291,11 @@ class CheckRunnerTest {
     private static CheckNodeReply.Builder slots(CheckNodeReply.Builder reply, SlotFigures.Builder slot) {
         reply.getServerBuilder().addSlots(slot);
         return reply;
+    }
+
+    private static CheckNodeReply.Builder limited(CheckNodeReply.Builder reply, long retainedGb, long limitGb) {
+        reply.getServerBuilder().setSlotWalLimitBytes(limitGb << 30);
+        return slots(reply, slot("report").setRetainedBytes(retainedGb << 30));
     }
 
     private static CheckNodeReply.Builder archiver(

@@ -29,6 +29,13 @@ class LimitsTest {
     }
 
     @Test
+    void a_threshold_of_the_user_does_not_follow_the_limit_of_the_slots() {
+        Limits limits = new Limits(List.of(Limit.parse("slots=5GB")), List.of(Limit.parse("lag=2GB")));
+
+        assertThat(limits.ofSlots(200L << 30)).isEqualTo(new Thresholds(Unit.BYTES, 5L << 30, 200L << 30));
+    }
+
+    @Test
     void the_manual_lists_the_default_thresholds() throws IOException {
         List<String> rows = Files.readAllLines(Path.of("../deploy/docs/reference/checks.md"));
         for (Check check : Check.values()) {

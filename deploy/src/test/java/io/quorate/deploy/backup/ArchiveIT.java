@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.deploy.harness.BackupRepository;
 import io.quorate.deploy.harness.InsertLoad;
 import io.quorate.deploy.harness.LocalCluster;
+import io.quorate.deploy.harness.ServerProbe;
 import java.io.IOException;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -64,6 +65,55 @@ class ArchiveIT {
             assertThat(backups.restoredIds(TABLE, List.of()))
                     .containsAll(load.acknowledgements().ids())
                     .isEqualTo(BackupRepository.numbers(backups.sql("SELECT id FROM " + TABLE)));
+        }
+    }
+
+    /** The standbys remove all WAL that no slot retains, and the failed primary never returns. */
+    @Test
+    void a_failover_during_a_long_outage_of_the_archive_leaves_no_gap() throws Exception {
+        try (LocalCluster cluster = LocalCluster.up(3, BackupRepository.LONG_LEASE);
+                BackupRepository backups = new BackupRepository(cluster)) {
+            cluster.succeed(
+                    "clusterctl", "settings", "set", "wal_keep_size=0", "min_wal_size=32MB", "max_wal_size=32MB");
+            backups.turnOn();
+            String primary = backups.primary();
+            List<String> standbys = cluster.dataNamesExcept(primary);
+            cluster.awaitThat(
+                    "every standby has its slot",
+                    LocalCluster.STARTUP_TIMEOUT,
+                    () -> standbys.stream().allMatch(node -> Files.exists(archiveSlot(cluster, node))));
+            backups.sql("CREATE TABLE " + TABLE + " (id bigint)");
+            backups.setReachable(false);
+            for (int id = 1; id <= 12; id++) {
+                backups.sql("INSERT INTO " + TABLE + " VALUES (" + id + ")");
+                backups.sql("SELECT pg_switch_wal()");
+                backups.sql("CHECKPOINT");
+            }
+            assertThat(backups.sql("SELECT sourcefile FROM pg_settings WHERE name = 'max_slot_wal_keep_size'"))
+                    .endsWith("slot_limit.conf");
+
+            cluster.crash(primary, "host");
+            cluster.awaitThat(
+                    "a standby has taken over",
+                    LocalCluster.STARTUP_TIMEOUT,
+                    () -> standbys.stream().anyMatch(node -> isWritable(cluster, node)));
+            backups.setReachable(true);
+            backups.awaitArchived();
+
+            assertThat(backups.restoredIds(
+                            TABLE, List.of("--set=" + backups.labels().getFirst())))
+                    .hasSize(12);
+            assertThat(archiveSlot(cluster, backups.primary())).doesNotExist();
+        }
+    }
+
+    private static Path archiveSlot(LocalCluster cluster, String node) {
+        return cluster.data(node).resolve("pg_replslot/quorate__archive");
+    }
+
+    private static boolean isWritable(LocalCluster cluster, String node) {
+        try (ServerProbe probe = cluster.probe(node)) {
+            return probe.isWritable();
         }
     }
 

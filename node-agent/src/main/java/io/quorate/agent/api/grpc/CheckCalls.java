@@ -168,6 +168,7 @@ public final class CheckCalls {
         figures.configuration()
                 .pending()
                 .forEach(setting -> reply.getServerBuilder().addPendingRestarts(ServerCalls.toProto(setting)));
+        figures.slotWalLimitBytes().ifPresent(reply.getServerBuilder()::setSlotWalLimitBytes);
         for (ServerStatistics.Slot slot : figures.slots()) {
             SlotFigures.Builder slotMessage = SlotFigures.newBuilder()
                     .setName(slot.name())

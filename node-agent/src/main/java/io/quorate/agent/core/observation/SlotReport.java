@@ -8,12 +8,17 @@ import java.util.Optional;
  * The logical and the permanent replication slots of a primary, or the copies of them on a standby.
  *
  * @param epoch the epoch of the primary whose slots were checked
+ * @param walLimitGigabytes the value of {@code max_slot_wal_keep_size} that the node's disk allows; empty if unknown
  */
-public record SlotReport(Epoch epoch, List<Slot> slots) {
+public record SlotReport(Epoch epoch, List<Slot> slots, Optional<Integer> walLimitGigabytes) {
     public static final SlotReport NONE = new SlotReport(Epoch.NONE, List.of());
 
     public SlotReport {
         slots = List.copyOf(slots);
+    }
+
+    public SlotReport(Epoch epoch, List<Slot> slots) {
+        this(epoch, slots, Optional.empty());
     }
 
     /** Whether a consumer could continue from a slot or a copy. The file slots.proto describes the values. */

@@ -5,8 +5,13 @@ import io.quorate.common.SecretMask;
 import java.util.List;
 import java.util.Optional;
 
-/** Monitoring data of a server. No decision depends on it. */
-public record ServerStatistics(List<Slot> slots, Archiver archiver, Configuration configuration) {
+/**
+ * Monitoring data of a server. No decision depends on it.
+ *
+ * @param slotWalLimitBytes the value of {@code max_slot_wal_keep_size}; empty if there is no limit
+ */
+public record ServerStatistics(
+        List<Slot> slots, Optional<Long> slotWalLimitBytes, Archiver archiver, Configuration configuration) {
     public ServerStatistics {
         slots = List.copyOf(slots);
     }

@@ -7,6 +7,7 @@ import io.quorate.agent.postgres.config.ManagedValues;
 import io.quorate.agent.postgres.config.OwnedSettings;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SettingsRules;
+import io.quorate.agent.postgres.config.SlotWalLimit;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.common.SecretMask;
@@ -29,7 +30,6 @@ final class ParameterChanges {
             "cluster_name|hot_standby|max_replication_slots|max_wal_senders|wal_log_hints|recovery_target.*");
 
     private static final String STANDBY_NAMES = "synchronous_standby_names";
-    private static final String SLOT_LIMIT = "max_slot_wal_keep_size";
 
     private final ServerContext context;
     private final Deadline deadline;
@@ -75,9 +75,10 @@ final class ParameterChanges {
                         + SettingsRules.refusal(name, before)
                                 .map(why -> ", because " + why)
                                 .orElse(""));
-            } else if (name.equals(SLOT_LIMIT) && keepsSlots) {
-                draft.warn(name + " changes" + change + ", so a slot whose consumer falls further behind is"
-                        + " invalidated. To keep the WAL without a limit, set the parameter to -1 before the adoption");
+            } else if (name.equals(SlotWalLimit.PARAMETER) && keepsSlots) {
+                draft.warn(
+                        name + " changes" + change + " and then follows the disk space of the nodes, so a slot"
+                                + " whose consumer falls further behind is invalidated. To keep the WAL without a limit, set the parameter to -1 before the adoption");
             } else {
                 minor.add(name + change);
             }

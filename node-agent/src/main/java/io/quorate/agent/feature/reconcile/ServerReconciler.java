@@ -4,6 +4,7 @@ import io.quorate.agent.core.events.Journal;
 import io.quorate.agent.core.events.Note;
 import io.quorate.agent.core.observation.ClusterView;
 import io.quorate.agent.core.observation.SeenStatus;
+import io.quorate.agent.core.observation.SlotReport;
 import io.quorate.agent.network.peer.StatusBoard;
 import io.quorate.agent.os.Scheduler;
 import io.quorate.agent.os.Task;
@@ -94,6 +95,11 @@ public final class ServerReconciler {
                         .allMatch(member -> view.seen(member.id()).isPresent())) {
             server.limitAllWalSenders(hasEarlierStandby);
         }
+        server.limitSlotWal(view.dataMembersExcept(Optional.of(self)).stream()
+                .map(member -> view.seen(member.id())
+                        .flatMap(seen -> seen.status().remarks().slots())
+                        .flatMap(SlotReport::walLimitGigabytes))
+                .toList());
         for (String event : server.reconcile(promotion(state).isPresent(), LIMIT)) {
             journal.note(Note.of(state.lastEpoch(), EventCode.SERVER_REPAIRED, event));
         }

@@ -10,6 +10,7 @@ import io.quorate.agent.postgres.config.ManagedFiles;
 import io.quorate.agent.postgres.config.ReplicationTimeouts;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.config.SessionObservation;
+import io.quorate.agent.postgres.config.SlotWalLimit;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.monitor.ConfigFileCheck;
@@ -63,6 +64,7 @@ public final class ServerRepair {
     private final LateArchiving lateArchiving;
     private final ServerTlsReconciler tls;
     private final ServerArchive archive;
+    private final SlotWalLimit slotWalLimit;
     private boolean isReloadDue;
     private Deadline nextProgramCheck = Deadline.in(Duration.ofSeconds(30));
     private List<?> checkedPrograms;
@@ -79,6 +81,7 @@ public final class ServerRepair {
         this.lateArchiving = new LateArchiving(context);
         this.tls = new ServerTlsReconciler(context);
         this.archive = new ServerArchive(context);
+        this.slotWalLimit = new SlotWalLimit(context, System::nanoTime);
     }
 
     /**
@@ -129,6 +132,25 @@ public final class ServerRepair {
                             isNeeded
                                     ? "wal_sender_timeout is 5s for all replication clients until all agents have been upgraded"
                                     : "all agents have been upgraded; wal_sender_timeout has its configured value again");
+        }
+    }
+
+    /**
+     * Adapts the {@link SlotWalLimit} to the disk space. The change takes effect with the next {@link #reconcile}, which
+     * a failure here, such as a full disk, must not prevent.
+     *
+     * @param others the limit that each other data node has reported, in gigabytes
+     */
+    public void limitSlotWal(List<Optional<Integer>> others) {
+        try {
+            isReloadDue |= slotWalLimit.reconcile(others);
+            context.problems().report(SlotWalLimit.PARAMETER, List.of());
+        } catch (IOException e) {
+            context.problems()
+                    .report(
+                            SlotWalLimit.PARAMETER,
+                            ProblemCode.CONFIGURATION_SUSPECT,
+                            List.of("could not change the default of " + SlotWalLimit.PARAMETER + ": " + e));
         }
     }
 

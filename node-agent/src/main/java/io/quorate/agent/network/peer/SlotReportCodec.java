@@ -8,6 +8,7 @@ import io.quorate.proto.v1.NodeSlot;
 import io.quorate.proto.v1.NodeSlots;
 import io.quorate.proto.v1.SlotCondition;
 import java.util.Arrays;
+import java.util.Optional;
 
 /** Converts a node's report about its replication slots to and from protobuf. Stateless. */
 public final class SlotReportCodec {
@@ -23,6 +24,7 @@ public final class SlotReportCodec {
                         .setPlugin(slot.plugin())
                         .setCondition(encode(slot.status()))
                         .setDetail(slot.detail())));
+        report.walLimitGigabytes().ifPresent(message::setWalLimitGigabytes);
         return message.build();
     }
 
@@ -40,7 +42,8 @@ public final class SlotReportCodec {
                                 slot.getPlugin(),
                                 decode(slot.getCondition()),
                                 slot.getDetail()))
-                        .toList());
+                        .toList(),
+                Optional.of(message.getWalLimitGigabytes()).filter(gigabytes -> gigabytes > 0));
     }
 
     /** Treats a condition of a later version as a copy that is not usable. */

@@ -204,8 +204,9 @@ public final class LiveSettings {
                 files.standbySlots(), ConfigText.setting("synchronized_standby_slots", slots));
     }
 
-    /** Creates the files for failover slots, because PostgreSQL logs a missing file at every reload. */
+    /** Creates the files with the parameters for slots, because PostgreSQL logs a missing file at every reload. */
     synchronized void createSlotFiles() throws IOException {
+        SlotWalLimit.createIfMissing(files, writer);
         for (Path file : List.of(files.standbySlots(), files.slotSynchronization())) {
             if (Files.notExists(file)) {
                 writer.writeForThisRun(file, "");

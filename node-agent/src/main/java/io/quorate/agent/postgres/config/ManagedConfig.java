@@ -71,7 +71,8 @@ final class ManagedConfig {
                 .append(setting("max_wal_senders", DEFAULT_SENDERS))
                 .append(setting("max_replication_slots", DEFAULT_SLOTS))
                 .append(setting("wal_keep_size", Math.max(512, 2 * (segmentBytes >> 20)) + "MB"))
-                .append(setting("max_slot_wal_keep_size", "10GB"))
+                .append(setting(SlotWalLimit.PARAMETER, SlotWalLimit.MIN_GIGABYTES + "GB"))
+                .append(include("include_if_exists", files.slotWalLimit()))
                 .append(setting("password_encryption", "scram-sha-256"))
                 .append(archiveDefaults)
                 .append(include("include_if_exists", candidate.tls()));

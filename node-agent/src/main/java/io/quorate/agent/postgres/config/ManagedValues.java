@@ -21,6 +21,7 @@ public final class ManagedValues {
                 .flatMap(line -> ConfigLine.parse(RawText.of(line)).stream())
                 .filter(line -> !line.isInclude())
                 .forEach(line -> values.put(line.name(), RawText.readable(line.value())));
+        values.put(SlotWalLimit.PARAMETER, SlotWalLimit.initial(context.files()) + "GB");
         return values;
     }
 }

@@ -184,7 +184,11 @@ public final class Problems {
     }
 
     public synchronized void slots(SlotReport report) {
-        slots = report;
+        slots = new SlotReport(report.epoch(), report.slots(), slots.walLimitGigabytes());
+    }
+
+    public synchronized void slotWalLimit(int gigabytes) {
+        slots = new SlotReport(slots.epoch(), slots.slots(), Optional.of(gigabytes));
     }
 
     public synchronized List<String> all() {

@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.monitor;
 
 import io.quorate.agent.core.server.ServerStatistics;
+import io.quorate.agent.postgres.archive.ArchiveSlot;
 import io.quorate.agent.postgres.config.AppliedSettings;
 import io.quorate.agent.postgres.config.ArchivePlaceholder;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -23,11 +24,14 @@ public final class ServerStatisticsQuery {
     private static final String END = "CASE WHEN pg_is_in_recovery()"
             + " THEN greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) ELSE pg_current_wal_lsn() END";
 
+    private static final String SLOT_LIMIT = "SELECT pg_size_bytes(current_setting('max_slot_wal_keep_size'))::text";
+
+    /** Omits the {@link ArchiveSlot}, which has no consumer and only mirrors the backlog of the primary's archiver. */
     private static final String SLOTS = "SELECT slot_name, active,"
             + " CASE WHEN restart_lsn IS NOT NULL THEN greatest(0, pg_wal_lsn_diff(" + END
             + ", restart_lsn))::bigint END,"
             + " COALESCE(wal_status = 'lost', false)"
-            + " FROM pg_replication_slots ORDER BY slot_name";
+            + " FROM pg_replication_slots WHERE slot_name <> '" + ArchiveSlot.NAME + "' ORDER BY slot_name";
 
     /**
      * Queries the archiver's state. A standby archives only with archive_mode "always"; otherwise its failures from
@@ -57,6 +61,7 @@ public final class ServerStatisticsQuery {
         try (ServerSession session = context.sessions().open(deadline)) {
             return new ServerStatistics(
                     slots(session),
+                    Optional.of(Long.valueOf(session.text(SLOT_LIMIT))).filter(bytes -> bytes >= 0),
                     archiver(session),
                     new ServerStatistics.Configuration(
                             AppliedSettings.inForce(session),

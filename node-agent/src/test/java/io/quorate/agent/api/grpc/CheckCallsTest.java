@@ -31,6 +31,7 @@ final class CheckCallsTest {
             List.of(
                     new ServerStatistics.Slot("quorate_b", true, Optional.of(77L), false),
                     new ServerStatistics.Slot("idle", false, Optional.empty(), true)),
+            Optional.of(40L << 30),
             new ServerStatistics.Archiver(true, 3, true, "000000010000000000000007"),
             new ServerStatistics.Configuration(
                     7,

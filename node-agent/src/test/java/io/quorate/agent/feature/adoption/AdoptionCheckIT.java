@@ -96,7 +96,7 @@ class AdoptionCheckIT {
         assertThat(preflight(CHOICES).check(true, LIMIT).warnings().get(0)).contains("many_9");
         assertThat(String.join("\n", stopped.lines(false)))
                 .contains("warning: fsync (", "from 'off' to 'on'", "warning: synchronous_commit (")
-                .contains("warning: max_slot_wal_keep_size changes from '-1' to '10GB'")
+                .containsPattern("warning: max_slot_wal_keep_size changes from '-1' to '[0-9]+GB'")
                 .contains("wal_log_hints from 'off' to 'on'")
                 .contains("warning: slot repmgr_slot_2 is dropped", "will change: slot barman becomes a permanent")
                 .contains("role app already exists, and keeps its password", "creates role quorate_replication")

@@ -15,6 +15,7 @@ import io.quorate.agent.core.observation.NodeState;
 import io.quorate.agent.core.observation.NodeStatus;
 import io.quorate.agent.core.observation.Remarks;
 import io.quorate.agent.core.observation.RepositoryReport;
+import io.quorate.agent.core.observation.SlotReport;
 import io.quorate.common.Operation;
 import io.quorate.common.OperationCode;
 import io.quorate.common.ProblemCode;
@@ -157,6 +158,17 @@ final class NodeStatusCodecTest {
         assertThatThrownBy(() -> NodeStatusCodec.decode(message))
                 .isInstanceOf(CodecException.class)
                 .hasMessageContaining("state");
+    }
+
+    @Test
+    void the_limit_for_slots_reaches_the_other_nodes() throws CodecException {
+        for (Optional<Integer> limit : List.of(Optional.of(250), Optional.<Integer>empty())) {
+            NodeStatus status = StatusBuilder.primary("node-a")
+                    .remarks(Remarks.NONE.withSlots(Optional.of(new SlotReport(Epoch.NONE, List.of(), limit))))
+                    .build();
+
+            assertThat(NodeStatusCodec.decode(NodeStatusCodec.encode(status))).isEqualTo(status);
+        }
     }
 
     @Test

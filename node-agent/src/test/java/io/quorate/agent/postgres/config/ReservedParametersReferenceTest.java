@@ -28,6 +28,7 @@ class ReservedParametersReferenceTest {
             "cluster_name", "the node name",
             "config_file", code(STATE.resolve("postgresql.conf")),
             "listen_addresses", "the host of `postgres.listen`",
+            "max_slot_wal_keep_size", "half of the space for `pg_wal`, at least `10GB`",
             "port", "the port of `postgres.listen`",
             "primary_conninfo", "the connection to the primary",
             "primary_slot_name", "this node's slot on the primary",
