@@ -12,8 +12,8 @@ import java.util.zip.CRC32C;
 /**
  * Encodes the first WAL of a timeline that begins directly after a shutdown checkpoint. It consists of the two records
  * that a promotion and an immediate shutdown would write: the end of recovery, at which standbys switch to the timeline,
- * and a shutdown checkpoint with the same counters as the previous one (CreateEndOfRecoveryRecord and CreateCheckPoint in
- * xlog.c). The layouts are those of PostgreSQL 13 to 19.
+ * and a shutdown checkpoint with the same counters as the previous one (CreateEndOfRecoveryRecord and CreateCheckPoint).
+ * The layouts are those of PostgreSQL 13 to 19.
  */
 public final class TimelineStart {
     private static final int PAGE = WalPage.DEFAULT_BYTES;

@@ -93,7 +93,7 @@ final class TimelineSwitch implements PrimaryStart.Preparation {
         return start.checkpoint();
     }
 
-    /** Removes the preallocated segments, which a checkpoint would otherwise pass to the archiver (RemoveNonParentXlogFiles). */
+    /** Removes the preallocated segments, which a checkpoint would otherwise pass to the archiver. */
     private void removeUnusedSegments(long segmentBytes) throws IOException {
         for (String name : segments.names()) {
             if (!end.lsn().isAfter(WalSegments.start(name, segmentBytes)) && !segments.isReady(name)) {
