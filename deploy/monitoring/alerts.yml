@@ -140,6 +140,14 @@ groups:
           summary: "Backups of {{ $labels.cluster }} are configured, but archive_mode is off"
           runbook_url: '{{ with printf "quorate:manual{cluster=%q} or quorate:manual" $labels.cluster | query }}{{ first . | label "url" }}/alerts.html#quoratearchivingoff{{ else }}{{ $externalURL }}/alerts{{ end }}'
 
+      - alert: QuorateArchiverMissing
+        expr: max by (cluster) (quorate_problem{code="archiver_missing"}) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "The primary of {{ $labels.cluster }} has no archiver"
+          runbook_url: '{{ with printf "quorate:manual{cluster=%q} or quorate:manual" $labels.cluster | query }}{{ first . | label "url" }}/alerts.html#quoratearchivermissing{{ else }}{{ $externalURL }}/alerts{{ end }}'
+
       - alert: QuorateCommitsMissing
         expr: max by (cluster) (quorate_problem{code="rewind_refused"}) == 1
         labels:

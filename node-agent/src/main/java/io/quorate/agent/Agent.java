@@ -55,6 +55,7 @@ import io.quorate.agent.feature.quorumrecovery.RecoveryFiles;
 import io.quorate.agent.feature.quorumrecovery.RecoveryOrder;
 import io.quorate.agent.feature.quorumrecovery.RecoveryOrders;
 import io.quorate.agent.feature.reconcile.ArchiveReconciler;
+import io.quorate.agent.feature.reconcile.ArchiveRecorder;
 import io.quorate.agent.feature.reconcile.ServerReconciler;
 import io.quorate.agent.feature.reconcile.ServerRepair;
 import io.quorate.agent.feature.reconcile.SlotReconciler;
@@ -255,7 +256,7 @@ public final class Agent implements AutoCloseable {
                 dataReplacement(log, board, router, operations, loop),
                 restoreWithoutPrimary(log, views, router, operations, loop),
                 backupSchedule(log, board, operations),
-                startBackgroundTasks(log, board, channels, journal),
+                startBackgroundTasks(log, router, board, channels, journal),
                 joins,
                 System::nanoTime));
         PeerService peers = new PeerService(log, board, channels, answers(bootstrap, log, board), group);
@@ -412,7 +413,7 @@ public final class Agent implements AutoCloseable {
 
     /** Starts the background tasks. The control loop never waits for them. */
     private SettingsValidator startBackgroundTasks(
-            RatisClusterLog log, StatusBoard board, PeerChannels channels, Journal journal) {
+            RatisClusterLog log, Proposals router, StatusBoard board, PeerChannels channels, Journal journal) {
         DetachFile detachFile = new DetachFile(config.directories().state());
         opened(DetachWatch.start(scheduler, config.node(), log, detachFile, () -> ended.complete(AgentExit.STOPPED)));
         scheduler.start(TaskRunner.of(
@@ -426,7 +427,8 @@ public final class Agent implements AutoCloseable {
         });
         local.upkeep().ifPresent(server -> {
             new ServerReconciler(config.node(), log, board, journal, server).start(scheduler);
-            opened(new ArchiveReconciler(config.node(), log, board, journal, server.archive()))
+            var recorder = new ArchiveRecorder(config.node(), router, journal, server.ownArchiver());
+            opened(new ArchiveReconciler(config.node(), log, board, journal, server.archive(), recorder))
                     .start(scheduler);
         });
         var settings = opened(SettingsReconciler.start(scheduler, config.node(), log, local.settings()));

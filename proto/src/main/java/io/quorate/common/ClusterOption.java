@@ -6,10 +6,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Lists the boolean cluster-wide settings with which an operator accepts a risk. Each is off by default, and means nothing
+ * Lists the boolean cluster-wide settings that configure Quorate itself. Each is off by default, and means nothing
  * to PostgreSQL. No name may begin with {@code backup.} or {@code dump.}, because released agents reject unknown names there.
  */
 public enum ClusterOption {
+    /** Declares that the cluster needs no backups, dumps or archiver, so that {@code check backup} does not warn. */
+    ALLOW_NO_BACKUPS("check.allow_no_backups"),
+
+    /** Records that a primary has archived WAL with its own command. An agent turns it on. See {@link ArchiveSettings}. */
+    ARCHIVE_REQUIRED("archive.required"),
+
     /** Leaves {@code synchronous_commit = off} on subscriptions. */
     ALLOW_ASYNC_SUBSCRIPTIONS("subscriptions.allow_async_commit"),
 

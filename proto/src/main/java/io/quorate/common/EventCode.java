@@ -36,6 +36,7 @@ public enum EventCode {
     SLOTS_DROPPED(false, "dropped the replication slots of the adopted server's former standbys"),
     SLOTS_NOT_ADOPTED(false, "could not adopt replication slots"),
     SLOT_DATA_LOST(false, "the consumer of a replication slot has missed changes"),
+    ARCHIVE_REQUIRED(true, "recorded that every primary needs an archiver"),
     WAL_ARCHIVE_CHECKED(false, "reported on WAL that a previous primary may not have archived"),
     SERVER_REPAIRED(false, "repaired a role or a setting that Quorate needs"),
     LOST_WAL_KEPT(true, "refused a rewind, because it has WAL that a primary flushed and then lost"),

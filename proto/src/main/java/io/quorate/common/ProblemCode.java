@@ -568,6 +568,16 @@ public enum ProblemCode {
             "WAL archiving is stuck",
             Hint.of("if archive_command hangs, repair the storage that it writes to; if it fails, its error is in the"
                     + " server log. Until then WAL accumulates on disk and is lost if the nodes are lost")),
+    ARCHIVER_MISSING(
+            ProblemSeverity.NO_ARCHIVE,
+            "the primary has no archiver",
+            Hint.of(
+                    "give all nodes the command with 'clusterctl settings set archive_mode=on archive_command=COMMAND',"
+                            + " or end archiving with 'clusterctl settings set archive_mode=off'. If archive_mode"
+                            + " changes, then run 'clusterctl restart --pending'",
+                    "clusterctl settings set archive_mode=on archive_command=COMMAND",
+                    "clusterctl settings set archive_mode=off",
+                    "clusterctl restart --pending")),
     INHERITED_WAL_NOT_ARCHIVED(ProblemSeverity.NODE, "could not archive WAL of a previous primary", Hints.AGENT_LOG),
     OWN_WAL_NOT_ARCHIVED(
             ProblemSeverity.NODE, "could not archive WAL that this node wrote as primary", Hints.AGENT_LOG),

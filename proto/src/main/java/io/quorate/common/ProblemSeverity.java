@@ -6,6 +6,8 @@ public enum ProblemSeverity {
     WRITES_WAIT,
     /** The primary may lack acknowledged writes. */
     WRITES_MISSING,
+    /** The primary cannot archive its WAL, so no backup can be restored to the present. */
+    NO_ARCHIVE,
     NO_SUCCESSOR,
     NODE,
     /** Nothing is broken, but a change is recommended. */
@@ -16,7 +18,7 @@ public enum ProblemSeverity {
     /** Returns the severity that JSON output and metrics show: critical, warning or note. */
     public String severity() {
         return switch (this) {
-            case NO_PRIMARY, WRITES_WAIT, WRITES_MISSING -> "critical";
+            case NO_PRIMARY, WRITES_WAIT, WRITES_MISSING, NO_ARCHIVE -> "critical";
             case NO_SUCCESSOR, NODE, ADVICE -> "warning";
             case NOTE -> "note";
         };

@@ -93,13 +93,18 @@ public final class SecretMask {
         String name = parameter.toLowerCase(Locale.ROOT);
         if (name.endsWith("_command") && !value.isEmpty()) {
             Matcher program = PROGRAM.matcher(value);
-            return program.matches() || PGBACKREST.matcher(value).matches()
+            return program.matches() || isGeneratedCommand(value)
                     ? value
                     : program.lookingAt() ? program.group() + " " + HIDDEN : HIDDEN;
         }
         boolean isHarmless = (KNOWN_NAME.matcher(name).matches() && !name.contains("conninfo"))
                 || SWITCH.matcher(value).matches();
         return isHarmless && !LikelySecrets.isParameter(name, value) ? value : HIDDEN;
+    }
+
+    /** Returns true if the command is the archive_command of {@code backup setup}, without additions by the operator. */
+    static boolean isGeneratedCommand(String command) {
+        return PGBACKREST.matcher(command).matches();
     }
 
     /** Returns a masked parameter as {@code name = 'value'}. */

@@ -4,6 +4,7 @@ import io.quorate.client.check.Finding.Judgement;
 import io.quorate.client.check.Finding.Measurement;
 import io.quorate.client.model.DataNodes;
 import io.quorate.common.LegacyText;
+import io.quorate.common.ProblemCode;
 import io.quorate.common.status.BackupState;
 import io.quorate.proto.v1.ArchiverFigures;
 import io.quorate.proto.v1.CheckNodeReply;
@@ -113,6 +114,14 @@ final class AgentChecks {
     }
 
     static Judgement archive(ClusterStatus status, CheckNodeReply reply, Thresholds thresholds) {
+        return ClusterChecks.problems(status, ProblemCode.ARCHIVER_MISSING)
+                .filter(problem -> problem.getNode().equals(reply.getNode()))
+                .map(problem -> Judgement.critical(problem.getWhat() + "; " + problem.getRemedy()))
+                .findFirst()
+                .orElseGet(() -> archiver(status, reply, thresholds));
+    }
+
+    private static Judgement archiver(ClusterStatus status, CheckNodeReply reply, Thresholds thresholds) {
         return withServer(reply, report -> {
             if (!report.getServer().hasArchiver()) {
                 return unknown(report, "server");

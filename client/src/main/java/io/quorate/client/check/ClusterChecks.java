@@ -1,6 +1,7 @@
 package io.quorate.client.check;
 
 import io.quorate.client.check.Finding.Judgement;
+import io.quorate.common.ClusterOption;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.status.BackupState;
 import io.quorate.common.status.MemberHealth;
@@ -98,7 +99,7 @@ final class ClusterChecks {
                         nowMs));
     }
 
-    private static Stream<Problem> problems(ClusterStatus status, ProblemCode code) {
+    static Stream<Problem> problems(ClusterStatus status, ProblemCode code) {
         return status.getProblemsList().stream().filter(problem -> ProblemCode.of(problem.getCode()) == code);
     }
 
@@ -156,6 +157,11 @@ final class ClusterChecks {
     static Judgement backup(ClusterStatus status) {
         if (!isConfirmed(status)) {
             return UNCONFIRMED;
+        }
+        if (status.getLacksBackups()) {
+            return Judgement.warning("the cluster has no backups, dumps or archiver: run 'clusterctl backup setup', or"
+                    + " if that is intended, 'clusterctl settings set " + ClusterOption.ALLOW_NO_BACKUPS.parameter()
+                    + "=on'");
         }
         Optional<BackupState> reported = BackupState.of(status);
         if (reported.isEmpty()) {

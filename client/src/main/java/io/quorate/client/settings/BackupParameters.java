@@ -3,6 +3,7 @@ package io.quorate.client.settings;
 import static io.quorate.client.settings.BackupLocation.ARCHIVE_COMMAND;
 import static io.quorate.client.settings.BackupLocation.ARCHIVE_MODE;
 
+import io.quorate.common.ClusterOption;
 import io.quorate.common.InheritedBackups;
 import java.util.Map;
 import java.util.Set;
@@ -13,6 +14,7 @@ import java.util.TreeMap;
 public final class BackupParameters {
     private static final String BACKUPS = "backup.";
     private static final String DUMPS = "dump.";
+    private static final String ARCHIVE_REQUIRED = ClusterOption.ARCHIVE_REQUIRED.parameter();
     private static final String ARCHIVE_TIMEOUT = "archive_timeout";
     private static final Set<String> ARCHIVING = Set.of(ARCHIVE_MODE, ARCHIVE_COMMAND, ARCHIVE_TIMEOUT);
 
@@ -27,9 +29,12 @@ public final class BackupParameters {
         return found;
     }
 
-    /** Returns true if the parameter is written by the backup commands or by a restore, and means nothing to PostgreSQL. */
+    /** Returns true if the parameter is written by the backup commands, a restore or an agent, and means nothing to PostgreSQL. */
     public static boolean isReserved(String name) {
-        return name.startsWith(BACKUPS) || name.startsWith(DUMPS) || name.equals(InheritedBackups.PARAMETER);
+        return name.startsWith(BACKUPS)
+                || name.startsWith(DUMPS)
+                || name.equals(InheritedBackups.PARAMETER)
+                || name.equals(ARCHIVE_REQUIRED);
     }
 
     /** Returns true if {@code backup setup} gives the PostgreSQL parameter this value. */
@@ -52,6 +57,15 @@ public final class BackupParameters {
         parameters.compute(
                 InheritedBackups.PARAMETER, (name, kept) -> stored.parameters().get(name));
         parameters.putAll(draft.parameters());
-        return new SettingsDraft(parameters, draft.hbaLines(), draft.identLines(), draft.slots());
+        return withArchiveRecord(
+                new SettingsDraft(parameters, draft.hbaLines(), draft.identLines(), draft.slots()), stored);
+    }
+
+    /** Returns the draft with the agents' record of an archive, which an earlier file or version cannot have. */
+    static SettingsDraft withArchiveRecord(SettingsDraft draft, SettingsDraft stored) {
+        return ClusterOption.ARCHIVE_REQUIRED.isOn(stored.parameters())
+                        && !draft.parameters().containsKey(ARCHIVE_REQUIRED)
+                ? draft.with(ARCHIVE_REQUIRED + "=" + stored.parameters().get(ARCHIVE_REQUIRED))
+                : draft;
     }
 }

@@ -36,7 +36,11 @@ final class SettingsRestoreCommand implements Callable<Integer> {
     public Integer call() {
         try (ClusterClient client = invocation.connect()) {
             return new SettingsChange(invocation, spec.commandLine(), options)
-                    .run(client, kept -> SettingsDraft.of(kept.get(spec.commandLine(), version)))
+                    .run(
+                            client,
+                            kept -> BackupParameters.withArchiveRecord(
+                                    SettingsDraft.of(kept.get(spec.commandLine(), version)),
+                                    SettingsDraft.of(kept.last())))
                     .number();
         }
     }

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.client.NodeAnswers;
 import io.quorate.client.Statuses;
 import io.quorate.client.check.Finding.Judgement;
+import io.quorate.common.ProblemCode;
 import io.quorate.proto.v1.BackupFigures;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.Problem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,6 +72,24 @@ class BackupAlertsTest {
                         .filter(rule -> selects(rule.group(1), "quorate_alarm_" + alarm))
                         .map(rule -> rule.group(2)))
                 .containsExactly(verdict.name().toLowerCase(Locale.ROOT));
+    }
+
+    @Test
+    void a_cluster_without_backups_is_a_warning_that_names_the_declaration() {
+        Judgement judgement =
+                ClusterChecks.backup(Statuses.healthy().setLacksBackups(true).build());
+
+        assertThat(judgement.verdict()).isEqualTo(Verdict.WARNING);
+        assertThat(judgement.text()).contains("clusterctl settings set check.allow_no_backups=on");
+    }
+
+    @Test
+    void a_primary_without_an_archiver_is_critical() {
+        ClusterStatus.Builder status = Statuses.healthy()
+                .addProblems(Problem.newBuilder().setNode("n1").setCode(ProblemCode.ARCHIVER_MISSING.id()));
+
+        assertThat(archive(status, "n1").verdict()).isEqualTo(Verdict.CRITICAL);
+        assertThat(archive(status, "n2").verdict()).isEqualTo(Verdict.OK);
     }
 
     @Test

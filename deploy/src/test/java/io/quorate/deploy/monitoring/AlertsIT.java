@@ -192,17 +192,18 @@ class AlertsIT {
                         "1+0x20"));
     }
 
-    @Test
-    void a_refused_rewind_raises_an_alert_at_once() throws IOException {
+    @ParameterizedTest
+    @CsvSource({"rewind_refused, QuorateCommitsMissing", "archiver_missing, QuorateArchiverMissing"})
+    void a_problem_that_loses_wal_raises_an_alert_at_once(String code, String alert) throws IOException {
         String labels = "{cluster=\"demo\",node=\"n1\"";
-        expect(60, FIRING, "QuorateCommitsMissing");
+        expect(60, FIRING, alert);
 
         runPromtool(
                 "1m",
                 Map.of(
                         "quorate_is_primary" + labels + "}",
                         "1+0x2",
-                        "quorate_problem" + labels + ",code=\"rewind_refused\"}",
+                        "quorate_problem" + labels + ",code=\"" + code + "\"}",
                         "1+0x2"));
     }
 

@@ -18,6 +18,7 @@ import io.quorate.agent.core.observation.SlotReport;
 import io.quorate.agent.network.peer.NodeStatusCodec;
 import io.quorate.agent.network.peer.PoolListCodec;
 import io.quorate.agent.network.peer.SlotReportCodec;
+import io.quorate.common.ArchiveSettings;
 import io.quorate.common.status.OperationMessages;
 import io.quorate.common.status.ProblemList;
 import io.quorate.consensus.codec.AccessCodec;
@@ -89,6 +90,8 @@ public final class StatusAnswer {
                 .setActivePolicy(state.policies().activeNumber())
                 .setRaftTerm(answerSource.term())
                 .setFormatVersion(state.formatVersion())
+                .setLacksBackups(
+                        new ArchiveSettings(state.postgresSettings().settings().parameters()).lacksBackups())
                 .setSystemIdentifier(state.systemIdentifier().orElse(0L));
         if (state.policies().isPending()) {
             status.setPendingPolicy(PolicyCodec.toProto(state.desiredPolicy()));

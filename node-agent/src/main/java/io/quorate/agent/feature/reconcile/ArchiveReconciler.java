@@ -2,6 +2,7 @@ package io.quorate.agent.feature.reconcile;
 
 import io.quorate.agent.core.events.Journal;
 import io.quorate.agent.core.events.Note;
+import io.quorate.agent.core.observation.ClusterView;
 import io.quorate.agent.core.observation.NodeRole;
 import io.quorate.agent.core.observation.SeenStatus;
 import io.quorate.agent.network.peer.StatusBoard;
@@ -66,6 +67,7 @@ public final class ArchiveReconciler implements AutoCloseable {
     private final StatusBoard board;
     private final Journal journal;
     private final ServerArchive archive;
+    private final ArchiveRecorder recorder;
     private final TaskRunner task = new TaskRunner(Task.ARCHIVE, this::reconcile);
     private Optional<Promotion> checkedPromotion = Optional.empty();
     private long promotedAtNanos;
@@ -75,12 +77,19 @@ public final class ArchiveReconciler implements AutoCloseable {
     private long settingsChangedAtNanos = System.nanoTime() - TAKEOVER.toNanos();
     private Duration pause = Duration.ZERO;
 
-    public ArchiveReconciler(NodeId self, ClusterLog log, StatusBoard board, Journal journal, ServerArchive archive) {
+    public ArchiveReconciler(
+            NodeId self,
+            ClusterLog log,
+            StatusBoard board,
+            Journal journal,
+            ServerArchive archive,
+            ArchiveRecorder recorder) {
         this.self = self;
         this.log = log;
         this.board = board;
         this.journal = journal;
         this.archive = archive;
+        this.recorder = recorder;
     }
 
     public void start(Scheduler scheduler) {
@@ -95,6 +104,14 @@ public final class ArchiveReconciler implements AutoCloseable {
 
     private boolean reconcile() throws IOException {
         ClusterState state = log.applied().state();
+        try {
+            return reconcile(state);
+        } finally {
+            recorder.poll(state, () -> new ClusterView(state, board.all(), SeenStatus.FRESH));
+        }
+    }
+
+    private boolean reconcile(ClusterState state) throws IOException {
         Optional<NodeId> primary = state.primary().map(Promotion::holder);
         archive.refreshMark();
         reconcileSlot(state, primary);

@@ -1,6 +1,7 @@
 package io.quorate.agent.feature.reconcile;
 
 import io.quorate.agent.postgres.archive.LateArchiving;
+import io.quorate.agent.postgres.archive.OwnArchiver;
 import io.quorate.agent.postgres.archive.ServerArchive;
 import io.quorate.agent.postgres.config.DebianServer;
 import io.quorate.agent.postgres.config.ForeignSettings;
@@ -49,6 +50,7 @@ public final class ServerRepair {
     private static final String SESSIONS = "settings for sessions";
     private static final String SUBSCRIPTIONS = "subscriptions";
     private static final String PLUGINS = "output plugins";
+    private static final String ARCHIVER = "archiver";
     private static final String LIBRARIES = "libraries";
     private static final Duration PROGRAM_CHECK_INTERVAL = Duration.ofMinutes(10);
 
@@ -178,6 +180,11 @@ public final class ServerRepair {
         return archive;
     }
 
+    /** Creates the checks of this node's own archiver. */
+    public OwnArchiver ownArchiver() {
+        return new OwnArchiver(context);
+    }
+
     /**
      * Returns whether this node's server accepts TLS connections from the other nodes, or empty while that is unknown.
      * May be called from any thread.
@@ -236,6 +243,11 @@ public final class ServerRepair {
             if (isPromoted && !isInRecovery) {
                 new SubscriptionDurability(context).enforce(session);
             }
+            context.problems()
+                    .report(
+                            ARCHIVER,
+                            ProblemCode.ARCHIVER_MISSING,
+                            isPromoted && !isInRecovery ? ownArchiver().absence(session) : List.of());
             new PendingRestarts(context.programs(), context.files()).report(session, context.problems(), deadline);
             new ManagedFiles(context).writePassFile();
             context.problems().report(LIBRARIES, ProblemCode.LIBRARY_MISSING, missingLibraries(session));

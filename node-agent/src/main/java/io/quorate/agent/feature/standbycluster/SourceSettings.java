@@ -11,6 +11,7 @@ import io.quorate.agent.postgres.config.SettingsRules;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.session.ServerSessions;
 import io.quorate.agent.postgres.session.UpstreamConfig;
+import io.quorate.common.ClusterOption;
 import io.quorate.common.InheritedBackups;
 import io.quorate.common.LikelySecrets;
 import io.quorate.common.host.FailureText;
@@ -98,6 +99,7 @@ record SourceSettings(ServerSession primary, Consumer<String> warnings) {
     static boolean isPortable(String name) {
         boolean isForBackups = name.startsWith(BackupPlan.PREFIX)
                 || name.startsWith(DumpPlan.PREFIX)
+                || name.equals(ClusterOption.ARCHIVE_REQUIRED.parameter())
                 || name.equals(InheritedBackups.PARAMETER);
         return !OwnedSettings.includes(name)
                 && !isForBackups

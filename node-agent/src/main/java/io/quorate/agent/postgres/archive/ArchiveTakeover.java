@@ -129,11 +129,13 @@ public final class ArchiveTakeover {
         List<Optional<String>> row = session.row(ARCHIVING_QUERY);
         Optional<String> segment = row.get(1);
         awaitsDiscard = false;
-        if (segment.isPresent()
-                && row.get(2).filter(ArchivePlaceholder::isCommand).isPresent()) {
-            unmarkDiscardedHistory(WalSegments.timeline(segment.get()));
-        }
         if (segment.isEmpty() || row.get(0).filter("t"::equals).isEmpty()) {
+            // The placeholder may have been withdrawn since it discarded the file.
+            if (segment.isPresent()) {
+                unmarkDiscardedHistory(
+                        WalSegments.timeline(segment.get()),
+                        row.get(2).filter(ArchivePlaceholder::isCommand).isPresent());
+            }
             endTakeover();
             return List.of();
         }
@@ -165,10 +167,10 @@ public final class ArchiveTakeover {
      * Removes the status of a history file that the placeholder has discarded, so that {@link #enqueueOwnHistory} queues
      * it for a real archive. With a mark on this timeline, a real archive has received the file before.
      */
-    private void unmarkDiscardedHistory(Timeline own) throws IOException {
+    private void unmarkDiscardedHistory(Timeline own, boolean hasPlaceholder) throws IOException {
         if (markOn(own).isEmpty()) {
             String name = TimelineHistory.fileName(own);
-            awaitsDiscard = wal.isReady(name);
+            awaitsDiscard = hasPlaceholder && wal.isReady(name);
             wal.unmarkArchived(name);
         }
     }

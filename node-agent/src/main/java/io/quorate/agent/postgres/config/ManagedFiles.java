@@ -176,8 +176,7 @@ public final class ManagedFiles {
         synchronized (context.live()) {
             Path file = context.files().config();
             String found = Files.exists(file) ? RawText.read(file) : "";
-            boolean isDue = found.contains(ArchivePlaceholder.LINE)
-                    && !new ArchivePlaceholder(context).defaults().contains(ArchivePlaceholder.LINE);
+            boolean isDue = found.contains(ArchivePlaceholder.LINE) && !new ArchivePlaceholder(context).isAllowed();
             if (isDue) {
                 context.writer().write(file, RawText.bytes(found.replace(ArchivePlaceholder.LINE, "")));
             }

@@ -12,7 +12,9 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -209,6 +211,37 @@ public final class WalSegments {
 
     public boolean isArchived(String name) {
         return Files.exists(status(name, DONE));
+    }
+
+    /** Returns when a file was last queued, archived or removed, or empty if there is no data. */
+    public Optional<Instant> statusChangedAt() throws IOException {
+        return changedAt(directory.resolve(STATUS));
+    }
+
+    /** Returns whether a file of the timeline was marked as archived after the given time. Lists the directory. */
+    public boolean hasArchivedAfter(Timeline timeline, Instant time) throws IOException {
+        String pattern = "%08X*%s".formatted(timeline.number(), DONE);
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory.resolve(STATUS), pattern)) {
+            for (Path file : files) {
+                if (changedAt(file).filter(time::isBefore).isPresent()) {
+                    return true;
+                }
+            }
+            return false;
+        } catch (NoSuchFileException noData) {
+            return false;
+        } catch (DirectoryIteratorException e) {
+            throw e.getCause();
+        }
+    }
+
+    /** Reads the status change time, because the archiver renames a status file and so keeps its modification time. */
+    private static Optional<Instant> changedAt(Path file) throws IOException {
+        try {
+            return Optional.of(((FileTime) Files.getAttribute(file, "unix:ctime")).toInstant());
+        } catch (NoSuchFileException removed) {
+            return Optional.empty();
+        }
     }
 
     /** Returns whether the file is in the archiver's queue. */

@@ -2,16 +2,21 @@ package io.quorate.agent.feature.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.agent.postgres.archive.OwnArchiver;
 import io.quorate.agent.postgres.archive.ServerArchive;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
+import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.consensus.model.PostgresSettings;
 import io.quorate.consensus.model.SettingsVersion;
+import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.needs.Requires;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -89,8 +94,75 @@ class ArchivePlaceholderIT {
         assertThat(archive.resolve(first)).exists();
     }
 
+    @Test
+    void only_a_file_that_the_own_command_has_archived_counts_as_evidence() throws Exception {
+        OwnArchiver archiver = a.upkeep().ownArchiver();
+        Instant start = Instant.now();
+        Timeline own = new Timeline(Long.parseLong(a.completeSegment().substring(0, 8), 16));
+        awaitArchiver(a);
+        assertThat(archiver.hasArchived(own, start)).as("the placeholder").isFalse();
+
+        alterSystem(a, "false");
+        a.completeSegment();
+        assertThat(archiver.hasArchived(own, start)).as("a failing command").isFalse();
+
+        alterSystem(a, "cp %p " + archive + "/%f");
+        a.completeSegment();
+        awaitArchiver(a);
+        a.done(a.server().stopFast(LIMIT));
+        assertThat(archiver.hasArchived(own, start)).isTrue();
+        assertThat(archiver.hasArchived(own, Instant.now())).as("a new agent").isFalse();
+    }
+
+    @Test
+    void a_primary_without_the_command_of_its_predecessor_retains_its_wal_and_reports_that() throws Exception {
+        TestServer b = servers.node(1);
+        servers.makeStandby(b, a);
+        a.done(a.server().stopFast(LIMIT));
+        b.nodeSettings().recorded(version(Map.of("archive.required", "on")));
+
+        servers.promote(b, 3);
+        String first = b.completeSegment();
+
+        assertThat(b.query("SHOW archive_command")).containsExactly("");
+        var _ = b.upkeep().reconcile(true, LIMIT);
+        assertThat(b.server().problems()).anyMatch(problem -> problem.contains("has no archiver"));
+
+        apply(b, version(Map.of("archive.required", "on", "archive_command", "cp %p " + archive + "/%f")));
+        b.completeSegment();
+        awaitArchiver(b);
+        assertThat(archive.resolve(first)).exists();
+        assertThat(absence(b)).isEmpty();
+    }
+
+    @Test
+    void the_end_of_archiving_ends_the_problem_and_releases_the_wal() throws Exception {
+        assertThat(absence(a)).isEmpty();
+        apply(a, version(Map.of("archive_mode", "on")));
+        a.completeSegment();
+        assertThat(absence(a)).singleElement().asString().contains("archive_command is empty");
+
+        apply(a, version(Map.of("archive.required", "on", "archive_mode", "off")));
+        assertThat(absence(a)).isEmpty();
+        var _ = a.upkeep().reconcile(true, LIMIT);
+        a.completeSegment();
+        awaitArchiver(a);
+    }
+
+    private static List<String> absence(TestServer node) throws IOException, SQLException {
+        try (ServerSession session = node.openSession()) {
+            return node.upkeep().ownArchiver().absence(session);
+        }
+    }
+
+    private void alterSystem(TestServer node, String command) {
+        node.execute("ALTER SYSTEM SET archive_command = '" + command + "'");
+        node.execute("SELECT pg_reload_conf()");
+        servers.await(() -> node.query("SHOW archive_command").equals(List.of(command)), () -> "the reload");
+    }
+
     @ParameterizedTest
-    @CsvSource({"backup.stanza, demo", "archive_mode, on"})
+    @CsvSource({"backup.stanza, demo", "archive_mode, on", "archive.required, on"})
     void a_cluster_that_wants_an_archive_retains_its_wal_on_a_node_without_a_command(String name, String value)
             throws Exception {
         apply(a, version(Map.of(name, value)));

@@ -263,8 +263,10 @@ final class MemberProblems {
                 .filter(problem -> !isPossibleSuccessor(view, member)
                         || !status.notElectable().equals(Optional.of(problem)))
                 .filter(problem -> !MissingVolumes.isShownAsDefect(view, status, problem))
+                .filter(problem -> problem.code() != ProblemCode.ARCHIVER_MISSING || status.role() == NodeRole.PRIMARY)
                 .map(problem -> Finding.of(member.id(), problem))
                 .map(finding -> finding.severity() == ProblemSeverity.WRITES_MISSING
+                                || finding.severity() == ProblemSeverity.NO_ARCHIVE
                         ? finding
                         : finding.withSeverity(
                                 status.role() == NodeRole.PRIMARY && finding.severity() == ProblemSeverity.WRITES_WAIT

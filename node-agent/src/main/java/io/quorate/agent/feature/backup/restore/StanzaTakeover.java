@@ -14,6 +14,7 @@ import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.datadir.SettingsCopy;
 import io.quorate.agent.postgres.fetch.RestoreCommand;
+import io.quorate.common.ClusterOption;
 import io.quorate.common.InheritedBackups;
 import io.quorate.common.host.FailureText;
 import io.quorate.consensus.model.PostgresSettings;
@@ -156,6 +157,7 @@ final class StanzaTakeover {
                 || name.equals("archive_library")
                 || name.equals(RestoreCommand.PARAMETER)
                 || name.equals(InheritedBackups.PARAMETER)
+                || name.equals(ClusterOption.ARCHIVE_REQUIRED.parameter())
                 || name.startsWith(BackupPlan.PREFIX)
                 || name.startsWith(DumpPlan.PREFIX);
     }

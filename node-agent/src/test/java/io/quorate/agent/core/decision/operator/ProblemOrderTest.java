@@ -183,6 +183,19 @@ final class ProblemOrderTest {
     }
 
     @Test
+    void a_missing_archiver_is_critical_and_only_a_problem_of_the_primary() {
+        Remarks remarks =
+                new Remarks(Optional.empty(), List.of(ProblemCode.ARCHIVER_MISSING.remark("none")), List.of(), false);
+
+        assertThat(find(healthy()
+                        .reports(StatusBuilder.primary("node-a").remarks(remarks))
+                        .reports(StatusBuilder.standby("node-b", "node-a").remarks(remarks))))
+                .filteredOn(finding -> finding.what().equals("none"))
+                .extracting(finding -> finding.severity().severity())
+                .containsExactly("critical");
+    }
+
+    @Test
     void discarded_transactions_are_a_problem_with_asynchronous_replication() {
         StatusBuilder tidy = StatusBuilder.standby("node-b", "node-a")
                 .remarks(new Remarks(
