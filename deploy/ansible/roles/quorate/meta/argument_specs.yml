@@ -38,7 +38,7 @@ argument_specs:
         description: Arguments of 'clusterctl member add', such as --site. They apply only when this host is added later.
         type: list
       quorate_backup_options:
-        description: Arguments of 'clusterctl backup setup'. If the list is empty, the role does not manage backups.
+        description: Arguments of 'clusterctl backup setup'. Add --accept-loss to replace your own archive_command. If the list is empty, the role does not manage backups.
         type: list
       quorate_cluster_file:
         description: File for 'clusterctl apply' on the control node, which Ansible Vault may encrypt. By default, the role applies none.

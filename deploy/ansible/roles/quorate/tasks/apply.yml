@@ -6,7 +6,7 @@
   ansible.builtin.command:
     argv: >-
       {{ ['env', 'HOME=/dev/null', 'clusterctl', '--output=json', 'apply', '-']
-         + (['--dry-run'] if ansible_check_mode else ['--yes'] if quorate_is_new_and_empty else []) }}
+         + (['--dry-run'] if ansible_check_mode else ['--yes', '--accept-loss'] if quorate_is_new_and_empty else []) }}
     stdin: "{{ quorate_cluster_text }}"
   register: quorate_applied
   check_mode: false

@@ -5,6 +5,7 @@ import io.quorate.client.Outcome;
 import io.quorate.client.Patience;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.LossOption;
 import io.quorate.client.settings.RetainedSettings;
 import io.quorate.proto.v1.StatusSource;
 import java.time.Duration;
@@ -12,6 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -55,9 +57,11 @@ public final class ApplyCommand implements Callable<Integer> {
 
     @Option(
             names = {"-y", "--yes"},
-            description =
-                    "Do not prompt before a slot is dropped, backups end, move or expire, archive_command is replaced or a guarantee is weakened.")
+            description = "Do not prompt before the policy is weakened.")
     private boolean isConfirmed;
+
+    @Mixin
+    private final LossOption loss = new LossOption();
 
     @Option(
             names = {"--few-standbys", "--let-writes-wait"},
@@ -82,7 +86,7 @@ public final class ApplyCommand implements Callable<Integer> {
                     .report(
                             read(client),
                             target -> file.isPresent()
-                                    ? new ApplyRun(target, isDryRun, isConfirmed).run(file.get())
+                                    ? new ApplyRun(target, isDryRun, isConfirmed, loss.isGiven()).run(file.get())
                                     : export(target))
                     .number();
         }

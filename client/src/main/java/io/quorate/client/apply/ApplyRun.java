@@ -4,6 +4,7 @@ import io.quorate.client.Outcome;
 import io.quorate.client.invocation.Confirmation;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.LossOption;
 import io.quorate.client.invocation.TimeOfDay;
 import io.quorate.client.output.JsonText;
 import io.quorate.client.settings.PendingText;
@@ -32,17 +33,19 @@ final class ApplyRun {
     private final Invocation invocation;
     private final boolean isDryRun;
     private final boolean isConfirmed;
+    private final boolean isLossAccepted;
 
     /** The changes whose refusal may end with the changes of sites and upstreams in the other parts. */
     private final Set<Change> placing = new HashSet<>();
 
     private boolean isDeclined;
 
-    ApplyRun(Target target, boolean isDryRun, boolean isConfirmed) {
+    ApplyRun(Target target, boolean isDryRun, boolean isConfirmed, boolean isLossAccepted) {
         this.target = target;
         this.invocation = target.invocation();
         this.isDryRun = isDryRun;
         this.isConfirmed = isConfirmed;
+        this.isLossAccepted = isLossAccepted;
     }
 
     ExitCode run(ClusterFile file) {
@@ -52,7 +55,7 @@ final class ApplyRun {
         steps.removeIf(step -> step.difference().isEmpty());
         return invocation.report(plan(steps), changes -> {
             if (!accepts(changes)) {
-                return invocation.shell().canPrompt() ? ExitCode.REFUSED : ExitCode.USAGE;
+                return mayPrompt() ? ExitCode.REFUSED : ExitCode.USAGE;
             }
             if (isDryRun) {
                 print(changes, true);
@@ -85,7 +88,10 @@ final class ApplyRun {
                     && plan.getValue() instanceof Outcome.Refused<Change> refused) {
                 target.note("to be checked again after the other changes of sites and upstreams: " + refused.reason());
                 postponed.add(new Change(
-                        step.difference(), List.of(), () -> step.plan().then(this::confirmAndApply)));
+                        step.difference(),
+                        List.of(),
+                        List.of(),
+                        () -> step.plan().then(this::confirmAndApply)));
             } else {
                 return plan.getValue().map(List::of);
             }
@@ -105,17 +111,27 @@ final class ApplyRun {
 
     /** Prints the warnings, and returns true if there are none or the operator accepts them. */
     private boolean accepts(List<Change> changes) {
-        List<String> warnings = all(changes, Change::warnings);
-        warnings.forEach(warning -> target.note("warning: " + warning));
-        if (warnings.isEmpty() || isDryRun || isConfirmed) {
+        all(changes, Change::warnings).forEach(warning -> target.note("warning: " + warning));
+        List<String> refusals = new ArrayList<>();
+        if (!isLossAccepted && !all(changes, Change::losses).isEmpty()) {
+            refusals.add(LossOption.REFUSAL);
+        }
+        if (!isConfirmed && !all(changes, Change::weakenings).isEmpty()) {
+            refusals.add("cannot ask for confirmation without a terminal: add --yes");
+        }
+        if (refusals.isEmpty() || isDryRun) {
             return true;
         }
         invocation.progress(differences(changes).stripTrailing());
-        if (!invocation.shell().canPrompt()) {
-            target.note("cannot ask for confirmation without a terminal: add --yes");
-            return false;
+        if (mayPrompt()) {
+            return Confirmation.isGiven(invocation, "Continue?");
         }
-        return Confirmation.isGiven(invocation, "Continue?");
+        refusals.forEach(target::note);
+        return false;
+    }
+
+    private boolean mayPrompt() {
+        return !isConfirmed && invocation.shell().canPrompt();
     }
 
     /** A change of placement that was valid alone can be refused after another one. It is then repeated after the remaining ones. */

@@ -88,7 +88,7 @@ final class MemberStep implements Step {
         return target.awaitFormat(changesPlacement() ? FormatWait.SITES_FORMAT : 0)
                 .then(status ->
                         file.validate(changed, some -> some.isEmpty() ? new Outcome.Done<>(member) : send(some, true)))
-                .map(accepted -> new Change(difference(), List.of(), () -> send(changed, false)));
+                .map(accepted -> new Change(difference(), List.of(), List.of(), () -> send(changed, false)));
     }
 
     private Outcome<Member> send(List<Entry> entries, boolean isDryRun) {

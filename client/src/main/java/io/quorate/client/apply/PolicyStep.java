@@ -98,7 +98,7 @@ final class PolicyStep implements Step {
                             PREFIX,
                             PolicyValues.of(plan.getBefore().getSettings()),
                             PolicyValues.of(plan.getVersion().getSettings()));
-                    return new Change(difference, plan.getWarningsList(), this::apply);
+                    return new Change(difference, List.of(), plan.getWarningsList(), this::apply);
                 });
     }
 

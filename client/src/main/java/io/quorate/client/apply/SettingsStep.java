@@ -226,7 +226,7 @@ final class SettingsStep implements Step {
         return file.validate(entries, some -> send(draft(Set.copyOf(some)), true))
                 .map(reply -> {
                     reply.getNotesList().forEach(target::note);
-                    return new Change(difference(), SettingsLosses.ofFile(before, after), this::apply);
+                    return new Change(difference(), SettingsLosses.ofFile(before, after), List.of(), this::apply);
                 });
     }
 

@@ -4,11 +4,13 @@ import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.LossOption;
 import io.quorate.client.invocation.Requester;
 import io.quorate.client.settings.BackupLocation;
 import io.quorate.client.settings.RetainedSettings;
 import io.quorate.client.settings.SettingsChange;
 import io.quorate.client.settings.SettingsDraft;
+import io.quorate.client.settings.SettingsLosses;
 import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.CheckNodeReply;
 import io.quorate.proto.v1.ClusterStatus;
@@ -138,6 +140,9 @@ public final class BackupSetupCommand implements Callable<Integer> {
 
     @Mixin
     private final SettingsChange.Options options = new SettingsChange.Options();
+
+    @Mixin
+    private final LossOption loss = new LossOption();
 
     public BackupSetupCommand(Invocation invocation) {
         this.invocation = invocation;
@@ -285,10 +290,11 @@ public final class BackupSetupCommand implements Callable<Integer> {
         putIfGiven(changes, BackupSettings.KEEP, keep);
         putIfGiven(changes, BackupSettings.REPO2_FULL, repo2Full);
         putIfGiven(changes, BackupSettings.TAKE_OVER, takesOver ? "" : null);
-        return new SettingsChange(invocation, spec.commandLine(), options).run(client, kept -> {
-            BackupSettings settings = BackupSettings.of(kept.last());
-            return isOff ? settings.off() : enabled(settings, changes, status);
-        });
+        return new SettingsChange(invocation, spec.commandLine(), options, loss, SettingsLosses::ofArchive)
+                .run(client, kept -> {
+                    BackupSettings settings = BackupSettings.of(kept.last());
+                    return isOff ? settings.off() : enabled(settings, changes, status);
+                });
     }
 
     private SettingsDraft enabled(BackupSettings before, Map<String, String> changes, ClusterStatus status) {

@@ -31,8 +31,8 @@ public final class Confirmation {
     }
 
     /**
-     * Prints the warnings, and returns true if the command may continue. Only a terminal gets a prompt, so that existing
-     * scripts keep working.
+     * Prints the warnings, and returns true if the command may continue. Only a terminal gets a prompt, because
+     * the arguments of a script name what it wants.
      *
      * @param mayAsk false with {@code --yes} or {@code --dry-run}
      */

@@ -6,6 +6,7 @@ import io.quorate.client.Outcome;
 import io.quorate.client.invocation.Confirmation;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.LossOption;
 import io.quorate.client.invocation.ProgressWait;
 import io.quorate.client.invocation.Requester;
 import io.quorate.client.invocation.TimeOfDay;
@@ -20,7 +21,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
@@ -42,8 +45,27 @@ public final class SettingsChange {
     private final Invocation invocation;
     private final CommandLine command;
     private final Options options;
+    private final LossOption consent;
+    private final BiFunction<SettingsDraft, SettingsDraft, List<String>> unnamedLosses;
 
+    /** Creates a change whose arguments name all of its losses. */
     public SettingsChange(Invocation invocation, CommandLine command, Options options) {
+        this(invocation, command, options, new LossOption(), (_, _) -> List.of());
+    }
+
+    /**
+     * Creates a change that can have losses which its arguments do not name.
+     *
+     * @param unnamedLosses returns these losses for the settings before and after the change
+     */
+    public SettingsChange(
+            Invocation invocation,
+            CommandLine command,
+            Options options,
+            LossOption consent,
+            BiFunction<SettingsDraft, SettingsDraft, List<String>> unnamedLosses) {
+        this.consent = consent;
+        this.unnamedLosses = unnamedLosses;
         this.invocation = invocation;
         this.command = command;
         this.options = options;
@@ -63,8 +85,7 @@ public final class SettingsChange {
 
         @Option(
                 names = {"-y", "--yes"},
-                description =
-                        "Do not prompt before a slot is dropped, backups end or archive_command is replaced. Without a terminal, the command only warns.")
+                description = "Do not prompt before a loss that the arguments name, such as the end of the backups.")
         boolean isConfirmed;
 
         /** Returns the options for a command that declares its own. */
@@ -113,9 +134,19 @@ public final class SettingsChange {
             printResult(last, difference, new TreeMap<>());
             return ExitCode.OK;
         }
-        List<String> warnings = SettingsLosses.between(before, draft);
-        if (!Confirmation.acceptsWarnings(invocation, warnings, !options.isConfirmed && !options.isDryRun)) {
+        List<String> unnamed = unnamedLosses.apply(before, draft);
+        List<String> warnings = Stream.concat(SettingsLosses.between(before, draft).stream(), unnamed.stream())
+                .distinct()
+                .toList();
+        boolean needsConsent = !consent.isGiven() && !options.isDryRun;
+        if (!Confirmation.acceptsWarnings(invocation, warnings, needsConsent && !options.isConfirmed)) {
             return ExitCode.REFUSED;
+        }
+        if (needsConsent
+                && !unnamed.isEmpty()
+                && (options.isConfirmed || !invocation.shell().canPrompt())) {
+            invocation.progress("clusterctl: " + LossOption.REFUSAL);
+            return ExitCode.USAGE;
         }
         if (testsRepository(before, draft)) {
             invocation.progress("testing the backup repository on every data node");

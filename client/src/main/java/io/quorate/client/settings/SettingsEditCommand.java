@@ -3,6 +3,7 @@ package io.quorate.client.settings;
 import io.quorate.client.ClusterClient;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.LossOption;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -46,6 +47,9 @@ final class SettingsEditCommand implements Callable<Integer> {
     @Mixin
     private final SettingsChange.Options options = new SettingsChange.Options();
 
+    @Mixin
+    private final LossOption loss = new LossOption();
+
     /** The temporary file with the edited text, which is kept until the settings have been recorded. */
     private Optional<Path> editedFile = Optional.empty();
 
@@ -57,7 +61,8 @@ final class SettingsEditCommand implements Callable<Integer> {
     public Integer call() {
         boolean isRecorded = false;
         try (ClusterClient client = invocation.connect()) {
-            ExitCode end = new SettingsChange(invocation, spec.commandLine(), options).run(client, this::draft);
+            ExitCode end = new SettingsChange(invocation, spec.commandLine(), options, loss, SettingsLosses::ofFile)
+                    .run(client, this::draft);
             isRecorded = end == ExitCode.OK && !options.isDryRun;
             return end.number();
         } finally {

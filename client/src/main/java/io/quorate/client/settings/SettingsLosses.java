@@ -1,16 +1,14 @@
 package io.quorate.client.settings;
 
 import static io.quorate.client.settings.BackupLocation.ARCHIVE_COMMAND;
-import static io.quorate.client.settings.BackupLocation.ARCHIVE_MODE;
 import static io.quorate.client.settings.BackupLocation.REPO2_FULL;
 
+import io.quorate.common.ArchiveSettings;
 import io.quorate.common.SecretMask;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /** Finds the effects of a settings change that lose data or its protection, and that a later change cannot fully undo. */
 public final class SettingsLosses {
@@ -18,7 +16,7 @@ public final class SettingsLosses {
     private static final String ARCHIVE_LIBRARY = "archive_library";
     private static final String KEEP = "backup.keep";
     private static final String SUBSCRIPTION_WORKERS = "max_logical_replication_workers";
-    private static final Set<String> OFF = Set.of("off", "false", "no", "0");
+    private static final List<String> DUMPS_KEPT = List.of("dump.keep_daily", "dump.keep_weekly", "dump.keep_monthly");
 
     private SettingsLosses() {}
 
@@ -41,8 +39,16 @@ public final class SettingsLosses {
         if (old.containsKey(DUMP_DIRECTORY) && !next.containsKey(DUMP_DIRECTORY)) {
             losses.add("ends the scheduled dumps");
         }
-        archiveLoss(old, next).ifPresent(losses::add);
-        return losses.stream().map(loss -> "this change " + loss).toList();
+        losses.replaceAll(loss -> "this change " + loss);
+        losses.addAll(ofArchive(before, after));
+        return losses;
+    }
+
+    /** Returns only the effects on WAL archiving, which no option of {@code backup setup} names. */
+    public static List<String> ofArchive(SettingsDraft before, SettingsDraft after) {
+        return archiveLoss(before.parameters(), after.parameters()).stream()
+                .map(loss -> "this change " + loss)
+                .toList();
     }
 
     /** Also returns the effects that a command would name explicitly, but that an outdated or mistyped file can hide. */
@@ -58,11 +64,14 @@ public final class SettingsLosses {
                         + " receive no more WAL");
             }
             // Without a stored number, the retention is a default or is in the configuration file of pgBackRest.
-            boolean mayKeepFewer = next.containsKey(KEEP)
-                    && (!old.containsKey(KEEP) || Integer.parseInt(next.get(KEEP)) < Integer.parseInt(old.get(KEEP)));
-            if (mayKeepFewer) {
+            if (next.containsKey(KEEP) && mayBeLower(KEEP, old, next)) {
                 losses.add("this change lets all but the newest " + next.get(KEEP) + " full backups expire");
             }
+        }
+        if (old.containsKey(DUMP_DIRECTORY)
+                && next.containsKey(DUMP_DIRECTORY)
+                && DUMPS_KEPT.stream().anyMatch(name -> mayBeLower(name, old, next))) {
+            losses.add("this change may keep fewer dumps");
         }
         // A restore with --drill sets this, so that the copy does not consume the changes of the original's publishers.
         if ("0".equals(old.get(SUBSCRIPTION_WORKERS)) && !"0".equals(next.get(SUBSCRIPTION_WORKERS))) {
@@ -72,9 +81,21 @@ public final class SettingsLosses {
         return losses;
     }
 
+    /** Returns true unless the number is known not to decrease. The agents know the defaults, and reject what is no number. */
+    private static boolean mayBeLower(String name, Map<String, String> old, Map<String, String> next) {
+        String from = old.getOrDefault(name, "");
+        String to = next.getOrDefault(name, "");
+        return (from.matches("[0-9]{1,9}") && to.matches("[0-9]{1,9}"))
+                ? Integer.parseInt(to) < Integer.parseInt(from)
+                : !to.equals(from);
+    }
+
     private static Optional<String> archiveLoss(Map<String, String> old, Map<String, String> next) {
+        ArchiveSettings from = new ArchiveSettings(old);
+        ArchiveSettings to = new ArchiveSettings(next);
         // A node's own configuration file may have the command, so the mode counts by itself.
-        if ((isModeOn(old) && !isModeOn(next)) || (isModeOn(next) && hasArchiver(old) && !hasArchiver(next))) {
+        if ((from.isModeOn() && !to.isModeOn())
+                || (from.isArchiving() && (!to.isArchiving() || (from.hasArchiver() && !to.hasArchiver())))) {
             return Optional.of("ends WAL archiving: no backup can be restored to a later point in time");
         }
         String oldCommand = old.getOrDefault(ARCHIVE_COMMAND, "");
@@ -87,6 +108,9 @@ public final class SettingsLosses {
         if (!BackupLocation.of(next).isSet()) {
             return Optional.empty();
         }
+        if (from.reliesOnNodes() && BackupLocation.isGenerated(nextCommand)) {
+            return Optional.of("replaces the archiver of a node, with which a primary has archived WAL");
+        }
         if (usesLibrary(next) && !(usesLibrary(old) && BackupLocation.of(old).isSet())) {
             return Optional.of("leaves the backups without WAL: PostgreSQL does not run archive_command while "
                     + ARCHIVE_LIBRARY + " is set");
@@ -97,14 +121,6 @@ public final class SettingsLosses {
                 ? Optional.of("may leave the backups without WAL: archive_command no longer contains the command that"
                         + " 'clusterctl backup setup' writes for their repository")
                 : Optional.empty();
-    }
-
-    private static boolean isModeOn(Map<String, String> parameters) {
-        return !OFF.contains(parameters.getOrDefault(ARCHIVE_MODE, "off").toLowerCase(Locale.ROOT));
-    }
-
-    private static boolean hasArchiver(Map<String, String> parameters) {
-        return !parameters.getOrDefault(ARCHIVE_COMMAND, "").isEmpty() || usesLibrary(parameters);
     }
 
     private static boolean usesLibrary(Map<String, String> parameters) {

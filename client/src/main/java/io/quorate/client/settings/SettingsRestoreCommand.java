@@ -2,6 +2,7 @@ package io.quorate.client.settings;
 
 import io.quorate.client.ClusterClient;
 import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.LossOption;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -28,6 +29,9 @@ final class SettingsRestoreCommand implements Callable<Integer> {
     @Mixin
     private final SettingsChange.Options options = new SettingsChange.Options();
 
+    @Mixin
+    private final LossOption loss = new LossOption();
+
     SettingsRestoreCommand(Invocation invocation) {
         this.invocation = invocation;
     }
@@ -35,7 +39,7 @@ final class SettingsRestoreCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (ClusterClient client = invocation.connect()) {
-            return new SettingsChange(invocation, spec.commandLine(), options)
+            return new SettingsChange(invocation, spec.commandLine(), options, loss, SettingsLosses::ofFile)
                     .run(
                             client,
                             kept -> BackupParameters.withArchiveRecord(

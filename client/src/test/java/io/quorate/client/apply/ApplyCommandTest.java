@@ -201,7 +201,7 @@ class ApplyCommandTest {
     }
 
     private void applied(String file) {
-        Result result = apply(file, "--yes");
+        Result result = apply(file, "--yes", "--accept-loss");
         assertThat(result.status()).as(file + result.err()).isZero();
     }
 
@@ -372,23 +372,45 @@ class ApplyCommandTest {
                 "backup: {}",
                 "backup: {stanza: dmeo}",
                 "backup: {repository: }",
-                "backup: {keep: 1}",
-                "policy: {durability: async}"
+                "backup: {keep: 1}"
             })
-    void a_loss_needs_a_confirmation(String section) {
+    void a_loss_needs_accept_loss(String section) {
         applied(FILE);
         applied("backup: {keep: 9}");
         assertThat(apply("backup: {keep: 10}").status()).isZero();
         String before = export();
 
-        Result refused = apply("hba: []\n" + section);
+        Result refused = apply("hba: []\n" + section, "--yes");
+
+        assertThat(refused.status()).isEqualTo(2);
+        assertThat(refused.err()).contains("warning: ", "add --accept-loss");
+        assertThat(export()).isEqualTo(before);
+        assertThat(apply(section, "--accept-loss").status()).isZero();
+        assertThat(export()).isNotEqualTo(before);
+        assertNoChange(section);
+    }
+
+    @Test
+    void a_weaker_policy_needs_yes() {
+        String section = "policy: {durability: async}";
+
+        Result refused = apply(section, "--accept-loss");
 
         assertThat(refused.status()).isEqualTo(2);
         assertThat(refused.err()).contains("warning: ", "add --yes");
-        assertThat(export()).isEqualTo(before);
-        applied(section);
-        assertThat(export()).isNotEqualTo(before);
+        assertThat(apply(section, "--yes").status()).isZero();
         assertNoChange(section);
+    }
+
+    @Test
+    void the_record_of_an_archive_is_no_drift() {
+        applied("parameters: {jit: off}");
+        String before = export();
+
+        clusterctl().run("settings", "set", "archive.required=on");
+
+        assertThat(export()).isEqualTo(before);
+        assertNoChange(before);
     }
 
     @Test
@@ -420,7 +442,7 @@ class ApplyCommandTest {
     void the_subscriptions_of_a_drill_do_not_start_without_a_confirmation() {
         clusterctl().run("settings", "set", "max_logical_replication_workers=0");
 
-        assertThat(apply("parameters: {jit: off}").err()).contains("logical subscriptions", "add --yes");
+        assertThat(apply("parameters: {jit: off}").err()).contains("logical subscriptions", "add --accept-loss");
 
         assertThat(parameters()).containsEntry("max_logical_replication_workers", "0");
     }

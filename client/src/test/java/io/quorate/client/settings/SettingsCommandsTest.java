@@ -219,7 +219,9 @@ class SettingsCommandsTest {
         assertThat(refused.err()).contains("work_mem").contains("UTF-8");
 
         Files.writeString(file, "\uFEFFwork_mem = 'B\u00fcro'\r\n");
-        assertThat(run("settings", "edit", "--file", file.toString()).out()).contains("+ work_mem = 'B\u00fcro'\n");
+        assertThat(run("settings", "edit", "--file", file.toString(), "--accept-loss")
+                        .out())
+                .contains("+ work_mem = 'B\u00fcro'\n");
     }
 
     @Test
@@ -272,19 +274,16 @@ class SettingsCommandsTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "''|settings restore 1|drops replication slot changes",
-                "''|settings set --remove-slot changes --add-slot changes|drops replication slot changes",
-                "''|backup setup --off|ends the scheduled backups",
-                "''|backup dumps --off|ends the scheduled dumps",
-                "''|settings set archive_mode=off|ends WAL archiving",
-                "''|settings set --reset archive_command|ends WAL archiving",
-                "''|settings set backup.stanza=other|may leave the backups without WAL",
-                "''|settings set archive_library=basic_archive|leaves the backups without WAL",
-                "cp %p /second/%f;|backup setup --stanza other|replaces an archive_command that Quorate did not write"
+                "settings set --remove-slot changes --add-slot changes|drops replication slot changes",
+                "backup setup --off|ends the scheduled backups",
+                "backup dumps --off|ends the scheduled dumps",
+                "settings set archive_mode=off|ends WAL archiving",
+                "settings set --reset archive_command|ends WAL archiving",
+                "settings set backup.stanza=other|may leave the backups without WAL",
+                "settings set archive_library=basic_archive|leaves the backups without WAL"
             })
-    void a_loss_needs_a_confirmation_on_a_terminal_and_is_a_warning_in_a_script(
-            String commandPrefix, String command, String loss) {
-        enableBackups(commandPrefix);
+    void a_loss_that_an_argument_names_needs_a_confirmation_only_on_a_terminal(String command, String loss) {
+        enableBackups("");
         agent.service().backups(with(GetBackupsReply.getDefaultInstance()));
 
         ClusterctlRunner.Result declined = atTerminal("n", command);
@@ -302,11 +301,78 @@ class SettingsCommandsTest {
         }
     }
 
+    private void store(String lines) {
+        SettingsDraft draft = SettingsDraft.parse(List.of(lines.split(";", -1)));
+        agent.service()
+                .backups(with(GetBackupsReply.getDefaultInstance()))
+                .settings(with(SettingsVersions.history().toBuilder()
+                        .setVersions(
+                                1,
+                                SettingsVersion.newBuilder()
+                                        .setNumber(2)
+                                        .addAllParameters(draft.toParameters())
+                                        .addAllSlots(draft.toSlots()))
+                        .build()));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            slot changes                           | settings edit --file FILE | jit = off       | drops replication slot changes
+            slot changes                           | settings restore 1        | ''              | drops replication slot changes
+            archive_mode=on;archive_command=upload | settings edit --file FILE | jit = off       | ends WAL archiving
+            archive_library=basic_archive          | settings restore 0        | ''              | ends WAL archiving
+            archive.required=on                    | settings edit --file FILE | archive_mode=no | ends WAL archiving
+            backup.stanza=a                        | settings edit --file FILE | backup.stanza=b | moves the backups
+            dump.directory=/a;dump.keep_monthly=24 | settings edit --file FILE | dump.directory=/a | may keep fewer dumps
+            max_logical_replication_workers=0      | settings restore 1        | ''              | lets logical subscriptions start
+            archive_command=upload                 | backup setup              | ''              | replaces an archive_command
+            archive.required=on                    | backup setup              | ''              | replaces the archiver of a node
+            """)
+    void a_loss_that_no_argument_names_needs_accept_loss_in_a_script(
+            String stored, String typed, String file, String loss, @TempDir Path directory) throws IOException {
+        store(stored);
+        String command = typed.replace(
+                "FILE", Files.writeString(directory.resolve("file"), file).toString());
+
+        for (ClusterctlRunner.Result result : List.of(
+                run(command.split(" ", -1)),
+                run((command + " --yes").split(" ", -1)),
+                atTerminal("y", command + " --yes"))) {
+            assertThat(result.err()).contains("this change " + loss, "add --accept-loss");
+            assertThat(result.status()).isEqualTo(ExitCode.USAGE.number());
+        }
+        assertThat(atTerminal("n", command).status()).isEqualTo(ExitCode.REFUSED.number());
+        assertThat(agent.service().commands()).isEmpty();
+
+        for (ClusterctlRunner.Result result : List.of(
+                atTerminal("y", command),
+                atTerminal("", command + " --accept-loss"),
+                run((command + " --accept-loss").split(" ", -1)),
+                run((command + " --dry-run").split(" ", -1)))) {
+            assertThat(result.err()).containsOnlyOnce("warning: this change " + loss);
+            assertThat(result.status()).isZero();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"settings restore 1", "settings edit --file -"})
+    void a_file_or_an_earlier_version_keeps_the_record_of_an_archive(String command) {
+        store("archive.required=on");
+
+        ClusterctlRunner.Result result = new ClusterctlRunner()
+                .endpoints(agent.endpoint())
+                .input("jit = off")
+                .run(command.split(" ", -1));
+
+        assertThat(result.status()).as(result.err()).isZero();
+        assertThat(sent().getParametersList()).anyMatch(each -> each.getName().equals("archive.required"));
+    }
+
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "backup setup --stanza other",
-                "-o json backup setup --stanza other",
+                "backup setup --stanza other --accept-loss",
+                "-o json backup setup --stanza other --accept-loss",
                 "settings set archive_command=A=zq7"
             })
     void a_change_prints_no_secret_of_the_archive_command(String command) {

@@ -60,7 +60,7 @@ class ImportIT {
             assertThat(shown(cluster, node, "log_line_prefix")).isEqualTo("%m <%p> ");
             assertThat(shown(cluster, node, "archive_command")).isEqualTo("test ! -f '/a b/%f' && cp %p '/a b/%f'");
         }
-        cluster.succeed("clusterctl", "settings", "edit", "--file=/dev/null", "--timeout=60");
+        cluster.succeed("clusterctl", "settings", "edit", "--file=/dev/null", "--accept-loss", "--timeout=60");
     }
 
     /**

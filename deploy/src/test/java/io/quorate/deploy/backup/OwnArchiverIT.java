@@ -38,6 +38,9 @@ class OwnArchiverIT {
             assertThat(cluster.succeed("clusterctl", "events").stdout()).contains("archive.required = on");
             cluster.succeed("clusterctl", "check", "backup");
             String retained = completeSegment(cluster);
+            assertThat(cluster.run("clusterctl", "backup", "setup", "--repository=" + archive, "--yes")
+                            .stderr())
+                    .contains("add --accept-loss");
 
             cluster.succeed("clusterctl", "settings", "set", "archive_mode=on", "archive_command=" + command);
             completeSegment(cluster);
