@@ -151,6 +151,25 @@ class StandbyUpgradeIT {
     }
 
     @Test
+    void a_kept_standby_gets_the_tables_and_the_position_of_a_subscription_of_13() throws IOException {
+        startPrimary(13, 17);
+        a.execute("CREATE SUBSCRIPTION s CONNECTION 'host=" + servers.root() + "' PUBLICATION p WITH (connect = false);"
+                + " INSERT INTO pg_subscription_rel SELECT oid, 't'::regclass, 'r', '0/1' FROM pg_subscription;"
+                + " SELECT pg_replication_origin_advance('pg_' || oid, '7/7') FROM pg_subscription;"
+                + " ALTER SUBSCRIPTION s ENABLE");
+        servers.makeStandby(b, a);
+        Object inode = tableInode();
+
+        rejoin(upgradePrimary());
+
+        assertThat(tableInode()).as(b.server().problems().toString()).isEqualTo(inode);
+        assertThat(b.query("SELECT concat_ws(' ', subenabled, srrelid::regclass, remote_lsn) FROM pg_subscription s"
+                        + " JOIN pg_subscription_rel ON srsubid = s.oid"
+                        + " JOIN pg_replication_origin_status ON external_id = 'pg_' || s.oid"))
+                .containsExactly("t t 7/7");
+    }
+
+    @Test
     void an_upgrade_that_is_interrupted_at_every_step_is_completed_without_a_clone() throws IOException {
         startPrimary(17, 18);
         servers.makeStandby(b, a);
