@@ -669,6 +669,13 @@ public enum ProblemCode {
             "this node does not see the primary's backup repository",
             Hint.of("mount the same repository on all nodes. After a failover this node would archive WAL to the"
                     + " wrong location")),
+    EXPIRY_HELD(
+            ProblemSeverity.NODE,
+            "the last verified backup is kept beyond the retention",
+            Hint.of(
+                    "run 'clusterctl backup verify'; the old backup then expires after the next backup. If this"
+                            + " recurs, schedule a verification after each full backup, or keep more backups",
+                    "clusterctl backup verify")),
     REPOSITORY_OUTDATED(
             ProblemSeverity.NODE,
             "the backup repository has lost its newest backup",

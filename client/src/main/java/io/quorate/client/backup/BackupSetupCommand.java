@@ -107,8 +107,8 @@ public final class BackupSetupCommand implements Callable<Integer> {
             names = "--keep",
             paramLabel = "N",
             description = {
-                "Number of full backups to keep.",
-                "Default: 2 for a new --repository, otherwise the value in the pgBackRest configuration file."
+                "Number of full backups to keep. While verifications are scheduled, the last verified backup is kept too.",
+                "Default: at least 2, and enough for 7 days, for a new --repository; otherwise the value in the pgBackRest configuration file."
             })
     private @Nullable String keep;
 

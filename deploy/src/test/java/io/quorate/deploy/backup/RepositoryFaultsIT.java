@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -76,6 +77,29 @@ class RepositoryFaultsIT {
                 "check backup exits with " + exitCode,
                 LONG,
                 () -> cluster.run("clusterctl", "check", "--nagios", "backup").exitCode() == exitCode);
+    }
+
+    @Test
+    void the_primary_keeps_the_backup_that_a_standby_has_verified_and_raises_an_alarm() throws IOException {
+        turnOn("--repository=" + ServerAccount.newDirectory(folder));
+        cluster.succeed("clusterctl", "settings", "set", "backup.keep=1", "--yes");
+        String verified = labels().getFirst();
+
+        cluster.succeed("clusterctl", "backup", "now", "--type=full");
+        cluster.succeed("clusterctl", "backup", "now", "--type=full");
+
+        assertThat(labels()).hasSize(2).startsWith(verified);
+        awaitProblem("the last verified backup is kept beyond the retention: " + verified);
+        cluster.succeed("clusterctl", "backup", "verify");
+        awaitCheck(0);
+        cluster.succeed("clusterctl", "backup", "now");
+        assertThat(labels()).hasSize(2).doesNotContain(verified);
+    }
+
+    private List<String> labels() {
+        return cluster.succeed("clusterctl", "backup", "list", "--output=json")
+                .json()
+                .findValuesAsText("label");
     }
 
     @Test

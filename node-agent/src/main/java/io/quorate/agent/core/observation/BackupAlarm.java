@@ -26,7 +26,8 @@ public enum BackupAlarm {
     PAST_ARCHIVE_GAP,
     REPOSITORY_UNAVAILABLE,
     REPOSITORY_DIFFERS,
-    REPOSITORY_OUTDATED;
+    REPOSITORY_OUTDATED,
+    EXPIRY_HELD;
 
     /** Matches backup labels and the paths of relation files, which consist of timestamps and OIDs. */
     private static final Pattern PUBLIC_VALUE = Pattern.compile("(?<![\\w/.-])(?:\\d{8}-\\d{6}F(?:_\\d{8}-\\d{6}[DI])?"

@@ -4,12 +4,15 @@ import io.quorate.agent.core.observation.BackupReport;
 import io.quorate.agent.core.observation.NodeState;
 import io.quorate.agent.core.observation.RepositoryReport;
 import io.quorate.agent.core.observation.SeenStatus;
+import io.quorate.agent.feature.backup.model.KnownBackups.Verification;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.DatabaseReplacement;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.Promotion;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -104,6 +107,23 @@ record BackupAssignment(NodeId self, ClusterState state, Map<NodeId, SeenStatus>
                 .filter(seen -> !seen.status().node().equals(self))
                 .flatMap(seen -> age(seen, BackupReport::verificationAge).stream())
                 .min(Duration::compareTo);
+    }
+
+    /** Returns the last verification by another node that names its backup. */
+    Optional<Verification> peerVerification(Instant now) {
+        return statuses.values().stream()
+                .filter(seen -> !seen.status().node().equals(self))
+                .flatMap(seen -> verificationBy(seen, now).stream())
+                .max(Comparator.comparing(Verification::at));
+    }
+
+    private Optional<Verification> verificationBy(SeenStatus seen, Instant now) {
+        return age(seen, BackupReport::verificationAge)
+                .flatMap(age -> reportOf(seen)
+                        .repository()
+                        .verifiedBackup()
+                        .flatMap(label -> state.systemIdentifier()
+                                .map(system -> new Verification(label, system, now.minus(age)))));
     }
 
     private Optional<Duration> age(SeenStatus seen, Function<BackupReport, Optional<Duration>> which) {

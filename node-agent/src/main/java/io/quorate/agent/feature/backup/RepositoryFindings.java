@@ -44,6 +44,9 @@ record RepositoryFindings(Map<BackupAlarm, String> alarms, List<Remark> notes) {
             health.incomplete().forEach(labels::add);
             alarms.put(BackupAlarm.BACKUP_INCOMPLETE, labels.toString());
         }
+        health.heldBackup()
+                .ifPresent(label -> alarms.put(
+                        BackupAlarm.EXPIRY_HELD, label + " and all later WAL stay until a later backup is verified"));
         all.stream()
                 .filter(backup -> backup.isInFuture(now))
                 .findFirst()

@@ -7,10 +7,8 @@ import io.quorate.agent.core.operations.RunningOperations;
 import io.quorate.agent.feature.backup.model.RepositoryContents;
 import io.quorate.agent.feature.backup.model.RepositoryHealth;
 import io.quorate.agent.feature.backup.model.StanzaMissing;
-import io.quorate.agent.os.Volume;
 import io.quorate.agent.postgres.backup.BackupPlan;
 import io.quorate.common.OperationKind;
-import java.io.File;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -169,14 +167,7 @@ final class RepositoryMonitor implements AutoCloseable {
      */
     synchronized Consumer<RepositoryHealth> receiver(BackupPlan wanted) {
         long startGeneration = generation;
-        return found -> store(
-                startGeneration,
-                found,
-                wanted.directory()
-                        .map(File::new)
-                        .filter(File::isDirectory)
-                        .map(File::toPath)
-                        .flatMap(Volume::freeBytes));
+        return found -> store(startGeneration, found, wanted.freeBytes());
     }
 
     private synchronized void store(long startGeneration, RepositoryHealth found, Optional<Long> free) {
@@ -279,6 +270,7 @@ final class RepositoryMonitor implements AutoCloseable {
                 seen.flatMap(known -> known.newestValidLabel(now)),
                 seen.filter(known -> assignment.state().systemIdentifier().equals(Optional.of(known.system())))
                         .flatMap(RepositoryContents::lastSegment),
+                Optional.empty(),
                 Optional.empty(),
                 false);
     }

@@ -7,6 +7,7 @@ import io.quorate.agent.core.operations.RunningOperations;
 import io.quorate.agent.core.server.ActionResult;
 import io.quorate.agent.feature.backup.model.FailedVerification;
 import io.quorate.agent.feature.backup.model.KnownBackups;
+import io.quorate.agent.feature.backup.model.KnownBackups.Verification;
 import io.quorate.agent.feature.backup.model.RepositoryHealth;
 import io.quorate.agent.feature.backup.model.VerificationNotPossible;
 import io.quorate.agent.os.DaemonThreads;
@@ -53,6 +54,8 @@ final class RepositorySchedule implements AutoCloseable {
      * immediately.
      */
     private Optional<String> newestBackup = Optional.empty();
+
+    private volatile Set<String> verifiedLabels = Set.of();
 
     /** Why the last verification on this node was not possible; empty if it succeeded or failed. */
     private volatile Optional<String> verificationObstacle = Optional.empty();
@@ -120,12 +123,12 @@ final class RepositorySchedule implements AutoCloseable {
                             .isPresent())
                     .ifPresent(wanted -> backups.offer(backupWork(assignment, wanted, Optional.empty())));
         }
-        Optional<Instant> own = server.lastVerification()
+        noteVerifications(assignment, now);
+        Optional<Verification> own = server.lastVerification()
                 .filter(verification ->
                         assignment.state().systemIdentifier().equals(Optional.of(verification.system())))
                 .filter(proof -> !monitor.lacks(proof.label()))
-                .map(KnownBackups.Verification::at)
-                .filter(time -> time.isBefore(now.plus(CLOCK_TOLERANCE)));
+                .filter(proof -> proof.at().isBefore(now.plus(CLOCK_TOLERANCE)));
         Optional<Duration> peerVerificationAge = assignment.peerVerificationAge();
         if (plan.isEmpty()
                 || peerVerificationAge
@@ -133,7 +136,8 @@ final class RepositorySchedule implements AutoCloseable {
                         .isPresent()) {
             verifications.clearFailure();
         }
-        Optional<Instant> verifiedAt = Stream.concat(own.stream(), peerVerificationAge.map(now::minus).stream())
+        Optional<Instant> verifiedAt = Stream.concat(
+                        own.map(Verification::at).stream(), peerVerificationAge.map(now::minus).stream())
                 .max(Instant::compareTo);
         failures.update(assignment, plan.isPresent(), now);
         if (verificationObstacle.isPresent() && monitor.isUnavailable()) {
@@ -154,10 +158,23 @@ final class RepositorySchedule implements AutoCloseable {
         return state(assignment, plan, own, verifiedAt, now);
     }
 
+    /** Stores the last verification by another node, and updates the alarm for the expiry after any new verification. */
+    private void noteVerifications(BackupAssignment assignment, Instant now) throws IOException {
+        Optional<Verification> ofPeer = assignment.peerVerification(now);
+        if (ofPeer.isPresent()) {
+            server.noteVerificationOfPeer(ofPeer.get(), now);
+        }
+        Set<String> labels = server.verifiedLabels();
+        if (!labels.equals(verifiedLabels)) {
+            verifiedLabels = labels;
+            monitor.inspectSoon();
+        }
+    }
+
     private State state(
             BackupAssignment assignment,
             Optional<BackupPlan> plan,
-            Optional<Instant> ownVerification,
+            Optional<Verification> ownVerification,
             Optional<Instant> verifiedAt,
             Instant now)
             throws IOException {
@@ -179,12 +196,13 @@ final class RepositorySchedule implements AutoCloseable {
         return new State(
                 plan.isPresent(),
                 snapshot.flatMap(RepositorySnapshot::newest).map(time -> age(time, now)),
-                ownVerification.filter(time -> plan.isPresent()).map(time -> age(time, now)),
+                ownVerification.filter(_ -> plan.isPresent()).map(last -> age(last.at(), now)),
                 snapshot.flatMap(RepositorySnapshot::freeBytes),
                 new RepositoryReport(
                         seen.stanzaId(),
                         seen.newestBackup(),
                         seen.lastSegment(),
+                        ownVerification.map(Verification::label),
                         failure.map(failed -> age(failed.at(), now)),
                         failure.filter(FailedVerification::suspendsExpiry).isPresent()),
                 alarms.keySet(),
@@ -287,6 +305,8 @@ final class RepositorySchedule implements AutoCloseable {
 
     private BackgroundJob.Work backupWork(BackupAssignment assignment, BackupPlan plan, Optional<String> type) {
         return phases -> {
+            // The periodic check may not have seen a verification that has just ended.
+            noteVerifications(assignment, Instant.now());
             try {
                 return server.runBackup(
                         assignment.hasDamagedStandby() ? plan.fromPrimary() : plan,

@@ -7,6 +7,7 @@ import io.quorate.agent.feature.backup.engine.BackupInfo;
 import io.quorate.agent.feature.backup.engine.BackupPlanValidation;
 import io.quorate.agent.feature.backup.engine.BackupVerification;
 import io.quorate.agent.feature.backup.engine.Dumps;
+import io.quorate.agent.feature.backup.engine.Expiry;
 import io.quorate.agent.feature.backup.engine.PgBackRest;
 import io.quorate.agent.feature.backup.engine.RepositoryInspection;
 import io.quorate.agent.feature.backup.engine.StanzaChanges;
@@ -54,6 +55,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -68,6 +70,7 @@ public final class ServerBackups {
     private final ServerContext context;
     private final StanzaChanges stanzas;
     private final Path verificationFile;
+    private final Path peerVerificationFile;
     private final VerificationFailures ownFailure;
     private final VerificationFailures otherFailure;
     /** Serializes the inspections, so that the last result is the newest one. */
@@ -84,6 +87,8 @@ public final class ServerBackups {
         this.context = context;
         this.stanzas = stanzas;
         this.verificationFile = context.files().state().resolve("backup_proof" + fileSuffix + ".txt");
+        this.peerVerificationFile =
+                context.files().state().resolve("backup_verification_of_peer" + fileSuffix + ".txt");
         this.ownFailure = new VerificationFailures(context, "backup_verification_failure" + fileSuffix + ".txt");
         this.otherFailure =
                 new VerificationFailures(context, "backup_verification_failure_of_peer" + fileSuffix + ".txt");
@@ -265,7 +270,7 @@ public final class ServerBackups {
             deadline.noteProgress();
             PgBackRest tool = new PgBackRest(context, plan);
             stanzas.makeReady(plan, earlier, deadline);
-            RepositoryInspection.Result found = new RepositoryInspection(context, plan, tool)
+            RepositoryInspection.Result found = new RepositoryInspection(context, plan, tool, verifiedLabels())
                     .run(newest -> canRecoverToPresent(tool, newest, deadline), isArchiveModeOff(deadline), deadline);
             lastInspected = Optional.of(found.info());
             result.accept(found.health());
@@ -336,11 +341,12 @@ public final class ServerBackups {
                     context.shared().recorded().settings().parameters(), plan.stanza())) {
                 return Optional.of(done + "; no backup expires until you run 'clusterctl backup setup --take-over'");
             }
-            tool.expire(after.info(), deadline);
+            List<String> exceptions = new Expiry(tool, plan, after.info(), verifiedLabels(), Instant.now())
+                    .run(plan::freeBytes, deadline);
             if (!tool.info(deadline).labels().equals(after.info().labels())) {
                 RepositoryInspection.Result _ = inspect(plan, earlier, watcher::inspected, deadline);
             }
-            return Optional.of(done);
+            return Optional.of(done + (exceptions.isEmpty() ? "" : "; " + String.join("; ", exceptions)));
         });
     }
 
@@ -443,11 +449,7 @@ public final class ServerBackups {
                 throw e;
             }
             StoredBackup backup = result.backup();
-            context.writer()
-                    .write(
-                            verificationFile,
-                            backup.label() + " " + backup.system() + " "
-                                    + Instant.now().getEpochSecond() + "\n");
+            store(verificationFile, new Verification(backup.label(), backup.system(), Instant.now()));
             ownFailure.write(Optional.empty());
             otherFailure.write(Optional.empty());
             return "verified backup " + backup.label() + plan.whereStored()
@@ -514,7 +516,40 @@ public final class ServerBackups {
 
     /** Returns the last successful verification on this node, or empty if there is none. */
     public Optional<Verification> lastVerification() throws IOException {
-        return StateFile.ignoreIfDamaged(verificationFile, ISO_8859_1, ServerBackups::parseVerification);
+        return read(verificationFile);
+    }
+
+    /**
+     * Stores a verification that another node reports, unless a later one is known. Its backup must also be kept after
+     * that node is lost or rebuilt.
+     */
+    public synchronized void noteVerificationOfPeer(Verification reported, Instant now) throws IOException {
+        boolean isKnown = read(peerVerificationFile)
+                .filter(stored -> stored.label().equals(reported.label())
+                        || (stored.at().isAfter(reported.at()) && !stored.at().isAfter(now)))
+                .isPresent();
+        if (!isKnown) {
+            store(peerVerificationFile, reported);
+        }
+    }
+
+    /** Returns the labels of the last backups that this node and the other nodes have verified. */
+    Set<String> verifiedLabels() throws IOException {
+        return Stream.concat(lastVerification().stream(), read(peerVerificationFile).stream())
+                .map(Verification::label)
+                .collect(Collectors.toSet());
+    }
+
+    private void store(Path file, Verification verification) throws IOException {
+        context.writer()
+                .write(
+                        file,
+                        verification.label() + " " + verification.system() + " "
+                                + verification.at().getEpochSecond() + "\n");
+    }
+
+    private static Optional<Verification> read(Path file) throws IOException {
+        return StateFile.ignoreIfDamaged(file, ISO_8859_1, ServerBackups::parseVerification);
     }
 
     private static Optional<Verification> parseVerification(String text) {

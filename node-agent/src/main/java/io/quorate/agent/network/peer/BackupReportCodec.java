@@ -32,6 +32,7 @@ final class BackupReportCodec {
         repository.stanzaId().ifPresent(message::setStanzaId);
         repository.newestBackup().ifPresent(message::setNewestBackup);
         repository.lastSegment().ifPresent(message::setLastSegment);
+        repository.verifiedBackup().ifPresent(message::setVerifiedBackup);
         repository.failedVerificationAge().map(Duration::toMillis).ifPresent(message::setFailedVerificationAgeMs);
         report.repo2().map(BackupReportCodec::encode).ifPresent(message::setRepo2);
         return message.setSuspendsExpiry(repository.suspendsExpiry()).build();
@@ -53,6 +54,7 @@ final class BackupReportCodec {
                         matching(message.getStanzaId(), STANZA_ID),
                         matching(message.getNewestBackup(), LABEL),
                         matching(message.getLastSegment(), SEGMENT),
+                        matching(message.getVerifiedBackup(), LABEL),
                         age(message.hasFailedVerificationAgeMs(), message.getFailedVerificationAgeMs()),
                         message.getSuspendsExpiry()),
                 message.hasRepo2() ? Optional.of(decode(message.getRepo2())) : Optional.empty());

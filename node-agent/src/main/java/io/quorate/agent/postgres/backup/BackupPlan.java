@@ -1,9 +1,11 @@
 package io.quorate.agent.postgres.backup;
 
+import io.quorate.agent.os.Volume;
 import io.quorate.agent.postgres.backup.schedule.CronSchedule;
 import io.quorate.agent.postgres.config.RepositoryTimeout;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Source;
+import java.io.File;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -272,6 +274,15 @@ public record BackupPlan(
     /** Returns the directory of this plan's repository; empty if pgBackRest's configuration file defines the repository. */
     public Optional<String> directory() {
         return repository.filter(first -> repo == 1);
+    }
+
+    /** Measures the free space in the repository; empty unless that is a directory on this node. */
+    public Optional<Long> freeBytes() {
+        return directory()
+                .map(File::new)
+                .filter(File::isDirectory)
+                .map(File::toPath)
+                .flatMap(Volume::freeBytes);
     }
 
     /** Returns pgBackRest's name for this plan's repository, with which its options begin. */

@@ -9,11 +9,14 @@ import io.quorate.agent.core.observation.BackupReport;
 import io.quorate.agent.core.observation.HealthCondition;
 import io.quorate.agent.core.observation.HealthReport;
 import io.quorate.agent.core.observation.Remarks;
+import io.quorate.agent.core.observation.RepositoryReport;
 import io.quorate.agent.core.observation.SeenStatus;
+import io.quorate.agent.feature.backup.model.KnownBackups.Verification;
 import io.quorate.agent.network.peer.StatusBuilder;
 import io.quorate.consensus.model.ClusterStates;
 import io.quorate.consensus.model.NodeId;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,7 +33,15 @@ class BackupAssignmentTest {
                 Optional.empty(),
                 Optional.empty(),
                 List.of(),
-                Set.of());
+                Set.of(),
+                new RepositoryReport(
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.of("by " + node),
+                        Optional.empty(),
+                        false),
+                Optional.empty());
         return new SeenStatus(
                 StatusBuilder.standby(node.name(), NODE_A.name())
                         .system(system)
@@ -67,6 +78,16 @@ class BackupAssignmentTest {
     void first_standby_verifies_backups_and_the_next_one_takes_over() {
         assertThat(verifiers(0)).containsExactly(NODE_B);
         assertThat(verifiers(61)).containsExactly(NODE_C);
+    }
+
+    @Test
+    void the_last_verification_of_the_current_system_names_its_backup() {
+        Instant now = Instant.parse("2026-12-20T12:00:00Z");
+        long system = ClusterStates.SYSTEM_IDENTIFIER;
+
+        assertThat(of(NODE_A, standby(NODE_B, system, 500)).peerVerification(now))
+                .contains(new Verification("by " + NODE_C, system, now.minusSeconds(100)));
+        assertThat(of(NODE_C, standby(NODE_B, 5, 0)).peerVerification(now)).isEmpty();
     }
 
     @Test

@@ -40,6 +40,7 @@ class RepositoryFindingsTest {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
+                Optional.empty(),
                 false);
     }
 
@@ -89,7 +90,7 @@ class RepositoryFindingsTest {
 
     private static Optional<String> difference(String label, String segment) {
         RepositoryReport primary = new RepositoryReport(
-                Optional.of("id"), Optional.of(label), Optional.of(segment), Optional.empty(), false);
+                Optional.of("id"), Optional.of(label), Optional.of(segment), Optional.empty(), Optional.empty(), false);
         return RepositoryFindings.difference(contents(NOW), primary, Optional.of(7L));
     }
 

@@ -67,15 +67,35 @@ class RepositoryHostIT {
         assertThat(other.query("SELECT count(*) FROM t")).containsExactly("5001");
     }
 
-    @Test
-    void the_agent_starts_backups_and_expiry_over_ssh() throws Exception {
+    private void startWithSsh(String hostOptions) throws Exception {
         // Like ssh, this stand-in passes its last argument to a shell. It does not contact any host.
         Path ssh = Files.writeString(
                 server.servers.root().resolve("ssh"), "#!/bin/sh\nfor last; do :; done\nexec /bin/sh -c \"$last\"\n");
         Files.setPosixFilePermissions(ssh, PosixFilePermissions.fromString("rwxr-xr-x"));
-        configureHost("cmd-ssh=" + ssh + "\n", "pg1-host=localhost\npg1-host-config=" + server.config + "\n");
+        configureHost(
+                "cmd-ssh=" + ssh + "\n" + hostOptions, "pg1-host=localhost\npg1-host-config=" + server.config + "\n");
         server.startWithoutStanza("cmd-ssh=" + ssh + "\nrepo1-host=localhost\nrepo1-host-config=" + hostConfig + "\n");
         assertThat(server.backups().createStanza(server.plan, LIMIT)).startsWith("created");
+    }
+
+    /** Checks that a verification marks the newest backup, whose damaged page pgBackRest has not noticed. */
+    private void assertVerificationMarks(String index) throws Exception {
+        assertThatThrownBy(server::verify).hasMessageEndingWith("invalid page checksums in " + index);
+        assertThat(server.list().getLast().isDamaged()).isTrue();
+    }
+
+    @Test
+    void a_verification_marks_a_damaged_backup_over_ssh() throws Exception {
+        startWithSsh("checksum-page=n\nrepo1-bundle=y\n");
+        String index = server.damageIndex();
+        assertThat(server.backUp("full")).startsWith("created backup");
+
+        assertVerificationMarks(index);
+    }
+
+    @Test
+    void the_agent_starts_backups_and_expiry_over_ssh() throws Exception {
+        startWithSsh("");
 
         assertThat(server.backUpIfDue()).isPresent();
         String made = server.backUp("full");
@@ -131,14 +151,7 @@ class RepositoryHostIT {
             assertThat(server.backups().list(server.plan, LIMIT).externalHost()).contains("localhost");
             assertThat(server.backUpIfDue()).isEmpty();
             assertThatThrownBy(() -> server.backUp("full")).hasMessageContaining("backup' on that host");
-            server.run(
-                    "pgbackrest",
-                    "--config=" + hostConfig,
-                    "--stanza=test",
-                    "--start-fast",
-                    "--exclude=recovery.signal",
-                    "--exclude=standby.signal",
-                    "backup");
+            backUpOnHost();
 
             assertThat(server.inspect().contents().backups()).singleElement().matches(backup -> !backup.isDamaged());
             verifyAndRestore();
@@ -147,11 +160,27 @@ class RepositoryHostIT {
             assertThat(server.inspect().gaps())
                     .singleElement()
                     .matches(gap -> gap.fault().files().equals(segment));
+            String index = server.damageIndex();
+            backUpOnHost();
+            assertVerificationMarks(index);
         } finally {
             host.descendants().forEach(ProcessHandle::destroyForcibly);
             assertThat(host.destroyForcibly().waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS))
                     .isTrue();
         }
+    }
+
+    private void backUpOnHost() throws Exception {
+        server.run(
+                "pgbackrest",
+                "--config=" + hostConfig,
+                "--stanza=test",
+                "--start-fast",
+                "--exclude=recovery.signal",
+                "--exclude=standby.signal",
+                "--type=full",
+                "--no-checksum-page",
+                "backup");
     }
 
     private static boolean accepts(int port) {

@@ -58,20 +58,21 @@ final class ArchivedFiles implements AutoCloseable {
     }
 
     private ArchivedFiles(
-            ServerContext context, BackupPlan plan, long system, Optional<Path> local, Deadline deadline) {
+            ServerContext context, BackupPlan plan, long system, Optional<Path> local, Path work, Deadline deadline) {
         this.context = context;
         this.plan = plan;
         this.system = system;
         this.local = local;
         this.deadline = deadline;
-        this.work = context.files().sibling(".reading-wal");
+        this.work = work;
     }
 
     /**
-     * Lists the available files. Only one instance may be open at a time.
+     * Lists the available files.
      *
      * @param systems the system identifiers of the stanza, in the order of its history
      * @param local the {@code pg_wal} of this system, if this host has its data
+     * @param work the directory for the copies, which this instance replaces and finally removes
      */
     static ArchivedFiles open(
             ServerContext context,
@@ -79,9 +80,10 @@ final class ArchivedFiles implements AutoCloseable {
             List<Long> systems,
             long system,
             Optional<Path> local,
+            Path work,
             Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        ArchivedFiles files = new ArchivedFiles(context, plan, system, local, deadline);
+        ArchivedFiles files = new ArchivedFiles(context, plan, system, local, work, deadline);
         files.close();
         context.writer().makeDirectory(files.work);
         boolean isListed = false;

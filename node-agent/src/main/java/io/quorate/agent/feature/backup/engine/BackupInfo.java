@@ -4,6 +4,7 @@ import io.quorate.agent.feature.backup.model.RepositoryContents;
 import io.quorate.agent.postgres.backup.StoredBackup;
 import io.quorate.agent.postgres.wal.TimelineHistory;
 import io.quorate.agent.postgres.wal.WalSegments;
+import io.quorate.consensus.model.Lsn;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
@@ -43,7 +44,7 @@ public record BackupInfo(
     /** The annotation with the addresses of the cluster's PostgreSQL servers, separated by commas. */
     static final String SERVERS = "quorate-servers";
 
-    /** The annotation with which verification marks a backup. Its value lists the damaged files, separated by spaces. */
+    /** The annotation with which verification marks a backup. Its value lists the damaged files, separated by commas or spaces. */
     static final String DAMAGED = "quorate-damaged";
 
     /**
@@ -55,12 +56,16 @@ public record BackupInfo(
     /** The annotation of an intact backup whose subsequent WAL a verification cannot replay. It makes the primary take a later backup. */
     static final String UNVERIFIABLE = "quorate-unverifiable";
 
+    /** The annotation of a backup whose own WAL damages a database; see {@link CopyCheck}. The backups that depend on it are intact. */
+    static final String HARMFUL_COPY = "quorate-harmful-copy";
+
     /** Why a backup is damaged, in the order in which the reasons are reported. */
     public enum Damage {
         MISSING_FILES("has missing or truncated files in the repository"),
         FAILED_VERIFICATION("failed verification with invalid page checksums"),
         PAGE_CHECKSUMS("has invalid page checksums"),
         MISSING_WAL("lacks WAL that it needs to become consistent"),
+        HARMFUL_COPY("restores a wrong database, which was copied or moved during the backup"),
         CORRUPT_FILES("failed verification with corrupt files in the repository"),
         CORRUPT_DATA("failed verification with damaged tables or indexes");
 
@@ -83,6 +88,7 @@ public record BackupInfo(
     /**
      * The details of a backup that only the repository inspection needs.
      *
+     * @param walStart where the recovery of the backup starts
      * @param references the prior backups that hold some of its files
      * @param pageErrors the files with invalid page checksums; known only for the one backup that was requested
      * @param markedFiles the files of this backup in which verification has found invalid page checksums
@@ -91,6 +97,7 @@ public record BackupInfo(
     public record Details(
             Optional<String> startSegment,
             Optional<String> stopSegment,
+            Optional<Lsn> walStart,
             References references,
             List<String> pageErrors,
             List<String> markedFiles,
@@ -103,6 +110,7 @@ public record BackupInfo(
             return new Details(
                     startSegment,
                     stopSegment,
+                    walStart,
                     references,
                     pageErrors,
                     markedFiles,
@@ -173,6 +181,10 @@ public record BackupInfo(
         return newest().flatMap(backup -> damage(backup.label()))
                 .filter(Set.of(Damage.MISSING_FILES, Damage.FAILED_VERIFICATION, Damage.CORRUPT_FILES)::contains)
                 .isPresent();
+    }
+
+    Optional<Lsn> walStart(String label) {
+        return detailsOf(label).findFirst().flatMap(Details::walStart);
     }
 
     List<String> pageErrors(String label) {

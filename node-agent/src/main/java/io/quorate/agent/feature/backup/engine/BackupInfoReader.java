@@ -166,10 +166,8 @@ final class BackupInfoReader {
         String label = counted(backup.path("label").asText());
         String type = counted(backup.path("type").asText());
         Details own = details(backup);
-        String lsn = backup.path("lsn").path("stop").asText("");
         Optional<WalPosition> walEnd = own.stopSegment()
-                .filter(name -> LSN.matcher(lsn).matches())
-                .map(name -> new WalPosition(WalSegments.timeline(name), Lsn.parse(lsn)));
+                .flatMap(name -> lsn(backup, "stop").map(lsn -> new WalPosition(WalSegments.timeline(name), lsn)));
         Instant start = time(backup, "start");
         Instant stop = time(backup, "stop");
         long databaseBytes = backup.path("info").path("size").asLong();
@@ -209,6 +207,9 @@ final class BackupInfoReader {
         Stream.of(Damage.values())
                 .filter(each -> each.isClearedByVerification() && each.name().equals(failed))
                 .forEach(damage::add);
+        if (annotations.has(BackupInfo.HARMFUL_COPY)) {
+            damage.add(Damage.HARMFUL_COPY);
+        }
         if (backup.path("error").asBoolean()) {
             damage.add(Damage.PAGE_CHECKSUMS);
         }
@@ -225,11 +226,14 @@ final class BackupInfoReader {
         return new Details(
                 segment(backup.path("archive").path("start")),
                 segment(backup.path("archive").path("stop")),
+                lsn(backup, "start"),
                 References.of(references),
                 List.copyOf(pageErrors),
                 marked.isEmpty()
                         ? List.of()
-                        : Stream.of(marked.split(" +", -1)).map(this::counted).toList(),
+                        : Stream.of(marked.split("[ ,]+", -1))
+                                .map(this::counted)
+                                .toList(),
                 annotations.has(BackupInfo.UNVERIFIABLE),
                 serverLists.computeIfAbsent(annotations.path(BackupInfo.SERVERS).asText(""), this::servers),
                 Set.copyOf(damage));
@@ -254,6 +258,12 @@ final class BackupInfoReader {
 
     private static Optional<String> segment(JsonNode name) {
         return Optional.of(name.asText("")).filter(WalNames::isSegment);
+    }
+
+    private static Optional<Lsn> lsn(JsonNode backup, String which) {
+        return Optional.of(backup.path("lsn").path(which).asText(""))
+                .filter(LSN.asMatchPredicate())
+                .map(Lsn::parse);
     }
 
     private static Instant time(JsonNode backup, String which) throws IOException {

@@ -27,6 +27,7 @@ public final class BackupPlanValidation {
     private static final Pattern VERSION = Pattern.compile("pgBackRest ([0-9]{1,4}(\\.[0-9]{1,4}){1,2})");
     private static final String ARCHIVE_COMMAND = "archive_command";
     private static final String WITH_SFTP = "2.46";
+    private static final String ASYNC_FIXED = "2.60.2";
 
     private final ServerContext context;
     private final BackupPlan plan;
@@ -193,8 +194,7 @@ public final class BackupPlanValidation {
         String missing =
                 "pgBackRest is not installed (Debian, Ubuntu: apt install pgbackrest; RPM: dnf install pgbackrest)";
         try {
-            ProgramRun run =
-                    context.programs().runExternal(List.of(PgBackRest.PROGRAM, "version"), deadline, line -> {});
+            ProgramRun run = printVersion(context, deadline);
             Matcher version = VERSION.matcher(run.output());
             return version.find()
                     ? tooOld(version.group(1), postgresVersion)
@@ -204,9 +204,33 @@ public final class BackupPlanValidation {
         }
     }
 
+    private static ProgramRun printVersion(ServerContext context, Deadline deadline)
+            throws OperationFailed, InterruptedException {
+        return context.programs().runExternal(List.of(PgBackRest.PROGRAM, "version"), deadline, line -> {});
+    }
+
+    /** Returns a warning if the installed pgBackRest ends an asynchronous archiving run at the first error of any repository. */
+    static Optional<String> asyncArchivingWarning(ServerContext context, Deadline deadline)
+            throws OperationFailed, InterruptedException {
+        Matcher version = VERSION.matcher(printVersion(context, deadline).output());
+        return version.find() ? asyncArchivingWarning(version.group(1)) : Optional.empty();
+    }
+
+    static Optional<String> asyncArchivingWarning(String installed) {
+        return isAtLeast(installed, "2.59") && !isAtLeast(installed, ASYNC_FIXED)
+                ? Optional.of("with pgBackRest " + installed + ", any outage of one repository stops WAL archiving and"
+                        + " backups to the other, even with archive-async: install version " + ASYNC_FIXED
+                        + " or later on every data node")
+                : Optional.empty();
+    }
+
+    private static boolean isAtLeast(String version, String other) {
+        return Arrays.compare(numbers(version), numbers(other)) >= 0;
+    }
+
     static Optional<String> tooOld(String installed, int majorVersion) {
         String needed = MajorVersions.minimumPgBackRest(majorVersion);
-        return Arrays.compare(numbers(installed), numbers(needed)) >= 0
+        return isAtLeast(installed, needed)
                 ? Optional.empty()
                 : Optional.of("pgBackRest " + installed + " is installed, but "
                         + (needed.equals(MajorVersions.OLDEST_PGBACKREST) ? "Quorate" : "PostgreSQL " + majorVersion)

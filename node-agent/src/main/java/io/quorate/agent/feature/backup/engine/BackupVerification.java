@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Verifies the newest backup: restores it into a separate directory, replays all WAL in the archive, reads every table,
+ * Verifies the newest backup: checks its WAL for copied databases, restores it into a separate directory, replays all WAL in the archive, reads every table,
  * and removes the copy again. The temporary server accepts no other clients, and neither archives nor sends WAL.
  */
 public final class BackupVerification {
@@ -92,6 +92,7 @@ public final class BackupVerification {
         cleanUp();
         requireDiskSpace(newest);
         try {
+            CopyCheck copies = checkCopies(plan, tool, info, newest, phases, deadline);
             phases.accept("restoring " + newest.label());
             context.writer().makeDirectory(directory);
             context.writer().makeDirectory(tablespaceDirectory());
@@ -102,6 +103,10 @@ public final class BackupVerification {
             if (!server.hasReplayedAll()) {
                 throw new OperationFailed(
                         failure + ": recovery ended at " + server.lastSegment().orElse("the end of the backup"));
+            }
+            if (copies instanceof CopyCheck.Unknown(String detail)) {
+                // A failed replay would have named the cause more precisely.
+                throw new OperationFailed(detail);
             }
             phases.accept("reading every table");
             String checks = new PageChecksums(server, directory, tablespaceDirectory(), tool)
@@ -114,13 +119,7 @@ public final class BackupVerification {
             return new Result(newest, checks);
         } catch (CorruptBackup | DamagedData failure) {
             Damage damage = failure instanceof CorruptBackup ? Damage.CORRUPT_FILES : Damage.CORRUPT_DATA;
-            try {
-                tool.annotate(newest.label(), BackupInfo.FAILED, damage.name(), deadline);
-            } catch (OperationFailed e) {
-                throw new OperationFailed(
-                        failure.getMessage() + "; could not mark the backup as damaged in the repository", e);
-            }
-            throw failure;
+            throw marked(tool, newest, BackupInfo.FAILED, damage.name(), failure, deadline);
         } catch (OperationFailed e) {
             if (!server.hasRefusedTablespace()) {
                 throw e;
@@ -131,6 +130,42 @@ public final class BackupVerification {
                     + " backup; to take it now, run 'clusterctl backup now'");
         } finally {
             cleanUp();
+        }
+    }
+
+    /** Marks the backup and fails if its own WAL damages a database. */
+    private CopyCheck checkCopies(
+            BackupPlan plan,
+            PgBackRest tool,
+            BackupInfo info,
+            StoredBackup backup,
+            Consumer<String> phases,
+            Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
+        phases.accept("checking the WAL of " + backup.label() + " for copied databases");
+        CopyCheck result;
+        try (SystemWal wal = new SystemWal(ArchivedFiles.open(
+                context, plan, info.systems(), backup.system(), Optional.empty(), directory, deadline))) {
+            result = CopyCheck.of(wal, info, backup);
+        }
+        if (result instanceof CopyCheck.Harmful(String detail)) {
+            OperationFailed failure = new OperationFailed("backup " + backup.label() + " restores a wrong database: "
+                    + detail + ". The primary takes another backup; to take it now, run 'clusterctl backup now'");
+            throw marked(tool, backup, BackupInfo.HARMFUL_COPY, "yes", failure, deadline);
+        }
+        return result;
+    }
+
+    /** Records the damage in an annotation of the backup, and returns the failure to report. */
+    private static OperationFailed marked(
+            PgBackRest tool, StoredBackup backup, String key, String value, OperationFailed failure, Deadline deadline)
+            throws InterruptedException {
+        try {
+            tool.annotate(backup.label(), key, value, deadline);
+            return failure;
+        } catch (IOException | OperationFailed e) {
+            return new OperationFailed(
+                    failure.getMessage() + "; could not mark the backup as damaged in the repository", e);
         }
     }
 

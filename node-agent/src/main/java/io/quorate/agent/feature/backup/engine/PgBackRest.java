@@ -23,7 +23,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -266,7 +265,7 @@ public final class PgBackRest {
                 },
                 deadline);
         for (Map.Entry<String, List<String>> holder : byHolder.entrySet()) {
-            String names = holder.getValue().stream().limit(MAX_FILES_MARKED).collect(Collectors.joining(" "));
+            String names = holder.getValue().stream().limit(MAX_FILES_MARKED).collect(Collectors.joining(","));
             annotate(holder.getKey(), BackupInfo.DAMAGED, names, deadline);
         }
     }
@@ -286,11 +285,17 @@ public final class PgBackRest {
         return "backup/" + plan.stanza() + "/" + backup.label() + "/backup.manifest";
     }
 
-    /** Sets an annotation of a backup. An empty value removes it. */
+    /**
+     * Sets an annotation of a backup. The command runs on a repository host if possible, because it cannot use SSH before
+     * pgBackRest 2.58, and needs the cipher options where it runs before 2.59.2.
+     *
+     * @param value empty to remove the annotation. It must not need quotes; see {@link RepositoryHost#command}
+     */
     void annotate(String label, String key, String value, Deadline deadline)
-            throws OperationFailed, InterruptedException {
+            throws IOException, OperationFailed, InterruptedException {
+        Optional<RepositoryHost> host = host(deadline).filter(RepositoryHost::acceptsCommands);
         List<String> more = List.of(plan.repoOption(), "--set=" + label, "--annotation=" + key + "=" + value);
-        RepositoryLocked.retry(deadline, () -> require("annotate", run("annotate", more, phase -> {}, deadline)));
+        RepositoryLocked.retry(deadline, () -> require("annotate", run(host, "annotate", more, phase -> {}, deadline)));
     }
 
     /** Creates the stanza for this node's database system in every repository that lacks it. The caller decides whether that is allowed: see {@link StanzaRecord}. */
@@ -370,47 +375,34 @@ public final class PgBackRest {
         return false;
     }
 
-    /**
-     * Applies the retention policy of the plan or of pgBackRest's configuration file, counting only intact backups.
-     *
-     * @param info the contents of the repository after the last backup
-     */
-    public void expire(BackupInfo info, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+    /** Returns false if only the repository host can expire backups, or if pgBackRest's configuration file turns that off. */
+    boolean isExpiredByAgent(Deadline deadline) throws IOException, InterruptedException {
         Optional<RepositoryHost> host = host(deadline);
-        boolean isTurnedOff = option(host, "backup", "expire-auto", deadline)
-                .filter(Set.of("false", "n")::contains)
-                .isPresent();
-        if (isTurnedOff || !plan.mayExpire(info.backups())) {
-            return;
-        }
-        Optional<Integer> count = plan.retainedFullBackups(info.areAllOwn());
-        // Without --repo, pgBackRest would also expire backups in other repositories, and count damaged ones there.
-        List<String> more = new ArrayList<>(List.of(plan.repoOption()));
-        String retention = plan.repoName() + "-retention";
-        if (info.backups().stream().anyMatch(StoredBackup::isDamaged)) {
-            Optional<Retention> policy = count.isPresent()
-                    ? Optional.of(new Retention(count.get(), false))
-                    : configuredRetention(host, deadline);
-            if (policy.isEmpty()) {
-                return;
-            }
-            count = Optional.of(policy.get().fullBackupsToKeep(info.backups(), Instant.now()));
-            // The policies for WAL and for differential backups would count damaged backups too.
-            more.addAll(List.of("--reset-" + retention + "-diff", "--" + retention + "-archive-type=full"));
-            more.add("--" + retention + "-archive=" + count.get());
-        }
-        count.ifPresent(full ->
-                more.addAll(List.of("--" + retention + "-full-type=count", "--" + retention + "-full=" + full)));
-        require("expire", run(host, "expire", more, phase -> {}, deadline));
+        return host.map(RepositoryHost::acceptsCommands).orElse(true)
+                && option(host, "backup", "expire-auto", deadline)
+                        .filter(Set.of("false", "n")::contains)
+                        .isEmpty();
     }
 
-    private Optional<Retention> configuredRetention(Optional<RepositoryHost> host, Deadline deadline)
-            throws IOException, InterruptedException {
-        boolean isInDays =
-                option(host, "expire", "repo-retention-full-type", deadline).equals(Optional.of("time"));
-        return option(host, "expire", "repo-retention-full", deadline)
+    /** Expires backups with these options, which override pgBackRest's configuration file. {@link Expiry} chooses them. */
+    void expire(List<String> retention, Deadline deadline) throws IOException, OperationFailed, InterruptedException {
+        // Without --repo, pgBackRest would also expire backups in other repositories, and count damaged ones there.
+        List<String> more = new ArrayList<>(List.of(plan.repoOption()));
+        more.addAll(retention);
+        require("expire", run(host(deadline), "expire", more, phase -> {}, deadline));
+    }
+
+    Optional<Retention> configuredRetention(Deadline deadline) throws IOException, InterruptedException {
+        boolean isInDays = option(host(deadline), "expire", "repo-retention-full-type", deadline)
+                .equals(Optional.of("time"));
+        return configuredCount("repo-retention-full", deadline).map(amount -> new Retention(amount, isInDays));
+    }
+
+    /** Returns a numeric option of the command {@code expire}; empty if it is not set. */
+    Optional<Integer> configuredCount(String name, Deadline deadline) throws IOException, InterruptedException {
+        return option(host(deadline), "expire", name, deadline)
                 .filter(amount -> amount.matches("[0-9]{1,7}"))
-                .map(amount -> new Retention(Integer.parseInt(amount), isInDays));
+                .map(Integer::valueOf);
     }
 
     /** Returns whether expiry may remove the WAL between backups that it keeps. The configuration of a TLS host cannot be read. */
@@ -458,8 +450,9 @@ public final class PgBackRest {
                 + (plan.config().isPresent() ? ", or pass --pgbackrest-config ''" : "");
     }
 
-    /** Returns warnings about options of pgBackRest's configuration file that matter for a second repository. */
-    public List<String> secondRepositoryWarnings(Deadline deadline) throws IOException, InterruptedException {
+    /** Returns warnings about pgBackRest's version and options that matter for a second repository. */
+    public List<String> secondRepositoryWarnings(Deadline deadline)
+            throws IOException, OperationFailed, InterruptedException {
         List<String> warnings = new ArrayList<>();
         if (option(Optional.empty(), "archive-push", "archive-async", deadline)
                 .filter(Set.of("true", "y")::contains)
@@ -468,9 +461,8 @@ public final class PgBackRest {
                     "archive-async is off, so any outage of one repository stops WAL archiving and backups to the other:"
                             + " set archive-async=y in pgBackRest's configuration file");
         }
-        Optional<RepositoryHost> host = host(deadline);
-        boolean isExpiredByAgent = host.map(RepositoryHost::acceptsCommands).orElse(true);
-        if (isExpiredByAgent && configuredRetention(host, deadline).isEmpty()) {
+        BackupPlanValidation.asyncArchivingWarning(context, deadline).ifPresent(warnings::add);
+        if (externalHost(deadline).isEmpty() && configuredRetention(deadline).isEmpty()) {
             warnings.add("no backup in " + plan.repoName() + " will expire: set " + plan.repoName()
                     + "-retention-full in pgBackRest's configuration file");
         }

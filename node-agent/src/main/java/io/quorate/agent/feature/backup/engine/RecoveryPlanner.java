@@ -31,6 +31,7 @@ final class RecoveryPlanner {
     private static final int LISTED_MATCHES = 10;
 
     private final RestorePoint point;
+    private final BackupInfo info;
     private final List<StoredBackup> backups;
     private final List<Long> systems;
     private final Optional<Running> running;
@@ -53,13 +54,10 @@ final class RecoveryPlanner {
      * @param running the primary's database system and timeline; empty on a new host
      */
     RecoveryPlanner(
-            RestorePoint point,
-            List<StoredBackup> all,
-            List<Long> systems,
-            Optional<Running> running,
-            Archive archive) {
+            RestorePoint point, BackupInfo info, List<Long> systems, Optional<Running> running, Archive archive) {
         this.point = point;
-        this.backups = all.stream()
+        this.info = info;
+        this.backups = info.backups().stream()
                 .sorted(Comparator.comparing(StoredBackup::end)
                         .thenComparing(StoredBackup::label)
                         .reversed())
@@ -77,6 +75,9 @@ final class RecoveryPlanner {
     RecoveryPlan plan(Consumer<String> phases) throws IOException, OperationFailed, InterruptedException {
         if (point.target() instanceof RecoveryTarget.BackupEnd end) {
             StoredBackup backup = labelled(end.label());
+            try (SystemWal wal = archive.open(backup.system())) {
+                warnOfCopies(wal, backup);
+            }
             return planned(
                     backup, backup.walEnd().map(wal -> new Lineage(wal.timeline(), List.of())), Optional.empty());
         }
@@ -112,7 +113,7 @@ final class RecoveryPlanner {
             TimelineChoice choice = choice(wal, system);
             Lineage lineage =
                     point.timeline().isPresent() ? choice.named(point.timeline().get()) : choice.latest(warnings);
-            StoredBackup backup = newestIntact(ancestors(candidates, system, lineage));
+            StoredBackup backup = newestIntact(wal, ancestors(candidates, system, lineage));
             Optional<Lsn> gap = gapAfter(wal, lineage, backup);
             if (gap.isPresent()) {
                 throw outOfReach(wal, lineage, backup, gap);
@@ -166,7 +167,7 @@ final class RecoveryPlanner {
             if (usable.isEmpty()) {
                 throw noBackup("backup " + earlier.get(0).label() + " contains commits from after that time");
             }
-            StoredBackup backup = newestIntact(usable);
+            StoredBackup backup = newestIntact(wal, usable);
             // Search for the resumption first, so that a segment that this search cannot read counts as a gap.
             Optional<WalRecord> resumption = choice.resumption(lineage, time);
             Optional<Lsn> gap = gapAfter(wal, lineage, backup);
@@ -264,14 +265,14 @@ final class RecoveryPlanner {
                     + match.description() + " on timeline " + match.timeline());
         }
         phases.accept("found the " + match.description() + " on timeline " + match.timeline());
-        StoredBackup backup = newestIntact(found.backups());
         try (SystemWal wal = archive.open(found.system())) {
+            StoredBackup backup = newestIntact(wal, found.backups());
             Optional<Lsn> gap = gapAfter(wal, match.lineage(), backup);
             if (gap.filter(match.stop().end()::isAfter).isPresent()) {
                 throw outOfReach(wal, match.lineage(), backup, gap);
             }
+            return planned(backup, Optional.of(match.lineage()), Optional.of(match.stop()));
         }
-        return planned(backup, Optional.of(match.lineage()), Optional.of(match.stop()));
     }
 
     private List<Candidate> search(long system, List<StoredBackup> candidates, Consumer<String> phases)
@@ -375,21 +376,47 @@ final class RecoveryPlanner {
         return ancestors;
     }
 
-    /** Returns the newest intact backup. A damaged backup is used only if the operator has named it. */
-    private StoredBackup newestIntact(List<StoredBackup> usable) throws OperationNotStarted {
+    /**
+     * Returns the newest intact backup. A damaged backup is used only if the operator has named it. Most backups are never
+     * verified, so the WAL of each candidate is checked for copied databases.
+     */
+    private StoredBackup newestIntact(SystemWal wal, List<StoredBackup> usable)
+            throws IOException, OperationNotStarted, InterruptedException {
         if (point.backup().isPresent()) {
-            return usable.get(0);
+            warnOfCopies(wal, usable.getFirst());
+            return usable.getFirst();
         }
-        skipped = usable.stream()
-                .takeWhile(StoredBackup::isDamaged)
-                .map(StoredBackup::label)
-                .toList();
-        if (skipped.size() == usable.size()) {
-            throw noBackup("all backups from which it can be reached are damaged (" + String.join(", ", skipped)
-                    + "); use --backup " + skipped.get(0) + " to restore from the newest one despite its damage");
+        skipped = new ArrayList<>();
+        List<String> described = new ArrayList<>();
+        for (StoredBackup backup : usable) {
+            Optional<String> copy = backup.isDamaged() ? Optional.empty() : harmfulCopy(wal, backup);
+            if (!backup.isDamaged() && copy.isEmpty()) {
+                return backup;
+            }
+            String detail = copy.map(text -> ": " + text).orElse("");
+            skipped.add(backup.label());
+            described.add(backup.label() + detail);
+            warnings.add("skipped backup " + backup.label() + ", which is damaged" + detail);
         }
-        skipped.forEach(label -> warnings.add("skipped backup " + label + ", which is damaged"));
-        return usable.get(skipped.size());
+        throw noBackup("all backups from which it can be reached are damaged (" + String.join(", ", described)
+                + "); use --backup " + skipped.getFirst() + " to restore from the newest one despite its damage");
+    }
+
+    private void warnOfCopies(SystemWal wal, StoredBackup named) throws IOException, InterruptedException {
+        harmfulCopy(wal, named)
+                .ifPresent(detail -> warnings.add("backup " + named.label() + " restores a wrong database: " + detail));
+    }
+
+    /** Describes the database that the backup's own WAL damages. WAL that cannot be read is left to the recovery, which fails without it. */
+    private Optional<String> harmfulCopy(SystemWal wal, StoredBackup backup) throws IOException, InterruptedException {
+        return switch (CopyCheck.of(wal, info, backup)) {
+            case CopyCheck.Harmless _ -> Optional.empty();
+            case CopyCheck.Harmful(String detail) -> Optional.of(detail);
+            case CopyCheck.Unknown(String detail) -> {
+                warnings.add(detail);
+                yield Optional.empty();
+            }
+        };
     }
 
     private static Optional<Lsn> gapAfter(SystemWal wal, Lineage lineage, StoredBackup backup)

@@ -68,6 +68,6 @@ record RepositoryHost(String name, List<String> ssh, String program, List<String
      * {@code authorized_keys} does not remove quotes.
      */
     private static String quoted(String argument) {
-        return argument.matches("[A-Za-z0-9_./=:@-]+") ? argument : "'" + argument.replace("'", "'\\''") + "'";
+        return argument.matches("[A-Za-z0-9_./=:@,-]+") ? argument : "'" + argument.replace("'", "'\\''") + "'";
     }
 }

@@ -23,6 +23,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
@@ -32,11 +33,13 @@ import java.util.stream.IntStream;
 public final class RepositoryInspection {
     private static final int MAX_ATTEMPTS = 3;
     private static final int MAX_FILES_NAMED = 10;
-    /** The minimum interval between new backups when each of them loses its own WAL. */
-    private static final Duration RETRY_AFTER_LOST_WAL = Duration.ofHours(1);
+    /** The minimum interval between new backups when each of them loses its own WAL, or has a harmful copy in it. */
+    private static final Duration RETRY_INTERVAL = Duration.ofHours(1);
 
     private final ServerContext context;
+    private final BackupPlan plan;
     private final PgBackRest tool;
+    private final Set<String> verifiedLabels;
     private final StanzaRecord stanza;
 
     /**
@@ -52,9 +55,11 @@ public final class RepositoryInspection {
         boolean canRecoverToPresent(StoredBackup newest) throws IOException, OperationFailed, InterruptedException;
     }
 
-    public RepositoryInspection(ServerContext context, BackupPlan plan, PgBackRest tool) {
+    public RepositoryInspection(ServerContext context, BackupPlan plan, PgBackRest tool, Set<String> verifiedLabels) {
         this.context = context;
+        this.plan = plan;
         this.tool = tool;
+        this.verifiedLabels = Set.copyOf(verifiedLabels);
         this.stanza = new StanzaRecord(context, plan);
     }
 
@@ -160,6 +165,7 @@ public final class RepositoryInspection {
                 detected(archive.gaps(), now),
                 stanza.lostBackup(),
                 needed,
+                new Expiry(tool, plan, info, verifiedLabels, now).heldBackup(deadline),
                 tool.externalHost(deadline),
                 isArchiveModeOff);
     }
@@ -181,10 +187,14 @@ public final class RepositoryInspection {
             return isRepeated ? Optional.empty() : Optional.of(StoredBackup.FULL);
         }
         List<String> withoutWal = info.labelsWith(Damage.MISSING_WAL);
-        boolean isRepeated = withoutWal.size() > 1
-                && withoutWal.contains(newest.label())
-                && newest.end().plus(RETRY_AFTER_LOST_WAL).isAfter(now);
+        boolean isRecent = newest.end().plus(RETRY_INTERVAL).isAfter(now);
+        boolean isRepeated = isRecent && withoutWal.size() > 1 && withoutWal.contains(newest.label());
+        List<String> withCopy = info.labelsWith(Damage.HARMFUL_COPY);
+        boolean isCopyRepeated = isRecent
+                && withCopy.size() > 1
+                && withCopy.contains(info.labels().get(info.labels().size() - 2));
         return (isInterrupted && !isRepeated)
+                        || (withCopy.contains(newest.label()) && !isCopyRepeated)
                         || info.isUnverifiable(newest.label())
                         || !coverage.canRecoverToPresent(newest)
                 ? Optional.of(BackupPlan.INCREMENTAL)
@@ -198,7 +208,7 @@ public final class RepositoryInspection {
         List<String> files = switch (damage) {
             case PAGE_CHECKSUMS -> tool.filesWithPageErrors(backup, deadline);
             case FAILED_VERIFICATION -> info.filesThatFailedVerification(backup.label());
-            case MISSING_FILES, MISSING_WAL, CORRUPT_FILES, CORRUPT_DATA -> List.of();
+            case MISSING_FILES, MISSING_WAL, HARMFUL_COPY, CORRUPT_FILES, CORRUPT_DATA -> List.of();
         };
         return backup.label() + " " + damage.description() + (files.isEmpty() ? "" : " in " + abbreviate(files));
     }

@@ -120,11 +120,7 @@ public final class RestoredData {
                 .flatMap(List::stream)
                 .toList();
         RecoveryPlan plan = new RecoveryPlanner(
-                        point,
-                        info.backups(),
-                        systems,
-                        running,
-                        system -> wal(info, system, local.of(system), deadline))
+                        point, info, systems, running, system -> wal(info, system, local.of(system), deadline))
                 .plan(phases);
         return plan.withWarnings(
                 RecoveryReport.unlogged(context.files()).stream().toList());
@@ -133,7 +129,13 @@ public final class RestoredData {
     private SystemWal wal(BackupInfo info, long system, Optional<ServerFiles> local, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
         return new SystemWal(ArchivedFiles.open(
-                context, point.plan(), info.systems(), system, local.map(ServerFiles::wal), deadline));
+                context,
+                point.plan(),
+                info.systems(),
+                system,
+                local.map(ServerFiles::wal),
+                context.files().sibling(".reading-wal"),
+                deadline));
     }
 
     private static Lineage lineageOf(ServerFiles data) throws IOException {

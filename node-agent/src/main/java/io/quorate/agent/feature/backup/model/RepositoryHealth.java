@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param gaps the gaps in the WAL archive, oldest first
  * @param lostBackup the label of a backup that was the newest one and then disappeared
  * @param neededBackup the type of the backup that is needed regardless of the schedule
+ * @param heldBackup the label of the last verified backup, if it is kept beyond the retention policy
  * @param externalHost the repository host, if the agent cannot start backups there
  * @param isArchiveModeOff whether the running server reports that {@code archive_mode} is off
  */
@@ -24,6 +25,7 @@ public record RepositoryHealth(
         List<Detected<ArchiveGap>> gaps,
         Optional<Detected<String>> lostBackup,
         Optional<String> neededBackup,
+        Optional<String> heldBackup,
         Optional<String> externalHost,
         boolean isArchiveModeOff) {
     public RepositoryHealth {

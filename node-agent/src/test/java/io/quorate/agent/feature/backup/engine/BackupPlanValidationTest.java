@@ -4,8 +4,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.postgres.format.MajorVersions;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class BackupPlanValidationTest {
+    @ParameterizedTest
+    @CsvSource({
+        "2.45, false",
+        "2.58.0, false",
+        "2.59.0, true",
+        "2.59.2, true",
+        "2.60.1, true",
+        "2.60.2, false",
+        "2.61.0, false"
+    })
+    void warns_about_the_versions_in_which_one_repository_stops_the_other(String version, boolean isAffected) {
+        assertThat(BackupPlanValidation.asyncArchivingWarning(version).isPresent())
+                .isEqualTo(isAffected);
+    }
+
     @Test
     void reports_the_pgbackrest_version_that_a_postgresql_version_requires() {
         assertThat(BackupPlanValidation.tooOld("2.45", 15)).isEmpty();
