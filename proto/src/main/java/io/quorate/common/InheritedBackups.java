@@ -2,7 +2,7 @@ package io.quorate.common;
 
 import java.util.Map;
 
-/** Marks a cluster that was restored without a confirmation that the old cluster, which may still need its backups, is lost. */
+/** Marks a cluster that an earlier version has restored without a confirmation that the old cluster, which may still need its backups, is lost. */
 public final class InheritedBackups {
     /** Names the inherited stanza. It is outside the prefix {@code backup.}, because released agents reject unknown names there. */
     public static final String PARAMETER = "repository.keep_inherited";

@@ -300,9 +300,9 @@ class RestoreIT {
                 LocalCluster.remove(lost.node("n1").resolve(part));
             }
 
-            ProgramRun run = lost.restoreData("n1", repository, stanza);
+            ProgramRun run = lost.restoreData("n1", repository, stanza, "--take-over");
             assertThat(run.exitCode()).as(run::output).isZero();
-            assertThat(run.stderr()).contains("warning: the new cluster takes over stanza");
+            assertThat(run.output()).contains("the new cluster takes over stanza");
             Path data = Files.move(lost.data("n1"), newServerDirectory().resolve("data"));
             try (LocalCluster next = LocalCluster.adopting(data, 1)) {
                 next.awaitHealthy(LONG);
@@ -313,13 +313,6 @@ class RestoreIT {
                         LONG,
                         () -> sql(next, "SELECT slot_name FROM pg_replication_slots")
                                 .equals("barman"));
-                next.awaitThat(
-                        "expiry is suspended",
-                        LONG,
-                        () -> next.run("clusterctl", "status").output().contains("restored without --take-over"));
-                next.succeed("clusterctl", "backup", "setup", "--take-over");
-                assertThat(next.succeed("clusterctl", "settings", "show").stdout())
-                        .doesNotContain("keep_inherited");
                 sql(next, "INSERT INTO t VALUES (2)");
                 String segment = sql(next, "SELECT pg_walfile_name(pg_switch_wal())");
                 next.awaitThat(
@@ -353,9 +346,12 @@ class RestoreIT {
             Path config = Files.writeString(
                     host.resolve("quorate-agent.yaml"),
                     Files.readString(own).replace(live.node("n1").toString(), host.toString()));
-            ProgramRun run = live.agent(config, "restore", repository, stanza);
+            ProgramRun refused = live.agent(config, "restore", repository, stanza);
+            assertThat(refused.exitCode()).as(refused::output).isEqualTo(2);
+            assertThat(host.resolve("data")).doesNotExist();
+            ProgramRun run = live.agent(config, "restore", repository, stanza, "--drill");
             assertThat(run.exitCode()).as(run::output).isZero();
-            assertThat(run.stderr()).contains("does not take over", "PostgreSQL responds at");
+            assertThat(run.output()).contains("does not write to stanza");
             live.crash("n1", "host");
             try (LocalCluster drill = LocalCluster.adopting(host.resolve("data"), 1)) {
                 drill.awaitHealthy(LONG);

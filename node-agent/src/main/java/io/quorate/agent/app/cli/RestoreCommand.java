@@ -45,7 +45,7 @@ final class RestoreCommand implements Callable<Integer> {
     @Option(
             names = "--take-over",
             description =
-                    "Let the new cluster archive WAL and take backups in the stanza, because the old cluster is lost. Without this option or --drill, the command asks on a terminal. In a script it takes over with a warning and expires no backup, unless the old cluster is seen running.")
+                    "Let the new cluster archive WAL and take backups in the stanza, because the old cluster is lost. Without this option or --drill, the command asks on a terminal, and refuses in a script.")
     private boolean takesOver;
 
     @Option(
@@ -93,7 +93,13 @@ final class RestoreCommand implements Callable<Integer> {
             return takesOver ? StanzaUse.TAKE_OVER : StanzaUse.DRILL;
         }
         if (!isTerminal(0) || !isTerminal(2)) {
-            return StanzaUse.UNSPECIFIED;
+            // An idle cluster that this host cannot reach looks like a lost one, so only the operator can decide.
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--take-over or --drill is missing: without a terminal, specify --take-over if the old cluster is"
+                            + " lost and the new one continues stanza \""
+                            + point.plan().stanza()
+                            + "\", or --drill if the old cluster is still in use");
         }
         err.print("Is the old cluster lost, so that the new one takes over stanza \""
                 + point.plan().stanza() + "\"? Answer no for a drill. [y/N] ");
@@ -115,9 +121,7 @@ final class RestoreCommand implements Callable<Integer> {
                 "--config",
                 config.path(context.environment()).toAbsolutePath().toString()));
         arguments.addAll(target.arguments());
-        if (use != StanzaUse.UNSPECIFIED) {
-            arguments.add(use == StanzaUse.DRILL ? "--drill" : "--take-over");
-        }
+        arguments.add(use == StanzaUse.DRILL ? "--drill" : "--take-over");
         return arguments;
     }
 }

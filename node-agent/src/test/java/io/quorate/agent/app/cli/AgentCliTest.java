@@ -238,6 +238,15 @@ class AgentCliTest {
     }
 
     @Test
+    void a_restore_without_a_terminal_refuses_to_guess_whether_the_old_cluster_is_lost() {
+        assertThat(run("restore", "--config", file.toString(), "--stanza=shop", "--repository=/srv/backup"))
+                .isEqualTo(AgentExit.USAGE.code());
+
+        assertThat(err.toString()).contains("--take-over or --drill is missing", "stanza \"shop\"");
+        assertThat(out.toString()).isEmpty();
+    }
+
+    @Test
     void adopt_check_delegates_and_reports_the_outcome() {
         assertThat(run("adopt-check", "--config", file.toString())).isZero();
         assertThat(out.toString()).contains("would adopt /srv/quorate/data").doesNotContain("in full");

@@ -59,25 +59,15 @@ final class StanzaTakeover {
     /** Returns true if the new cluster keeps the backup settings of the old one. */
     boolean apply(Path data, Consumer<String> report, Consumer<String> warnings, Deadline deadline)
             throws IOException, OperationFailed, InterruptedException {
-        Optional<String> sign = before.isPresent() ? suspicion(before.get(), deadline) : Optional.empty();
         String stanza = "stanza \"" + plan.stanza() + "\"";
         if (use == StanzaUse.TAKE_OVER) {
-            keepInherited(data, false);
-            sign.ifPresent(what -> warnings.accept("warning: the old cluster " + what
-                    + ". Stop it before you start the agent, or two clusters write to " + stanza));
+            resumeExpiry(data);
+            suspicion(before.orElseThrow(), deadline)
+                    .ifPresent(what -> warnings.accept("warning: the old cluster " + what
+                            + ". Stop it before you start the agent, or two clusters write to " + stanza));
             report.accept("the new cluster takes over " + stanza);
             return true;
         }
-        if (use == StanzaUse.UNSPECIFIED && sign.isEmpty()) {
-            keepInherited(data, true);
-            warnings.accept("warning: the new cluster takes over " + stanza + ", and will archive WAL there. No backup"
-                    + " expires until you run 'clusterctl backup setup --take-over'."
-                    + " For a drill, do not start the agent: move "
-                    + context.files().data() + " away, and restore again with --drill");
-            return true;
-        }
-        sign.ifPresent(what -> warnings.accept("warning: the new cluster does not take over " + stanza
-                + ", because the old cluster " + what + ". Use --take-over or --drill to choose"));
         isolate(new ServerFiles(data, context.files().state()));
         report.accept("the new cluster does not write to " + stanza + ": WAL archiving, backups, dumps and logical"
                 + " subscriptions are off. To keep the cluster, run 'clusterctl backup setup' and"
@@ -85,20 +75,14 @@ final class StanzaTakeover {
         return false;
     }
 
-    /** Suspends or resumes expiry in the restored settings. An idle cluster that this host cannot reach looks like a lost one. */
-    private void keepInherited(Path data, boolean isKept) throws IOException {
+    /** Removes the suspension of expiry that the old cluster may have had, because the operator has now confirmed the takeover. */
+    private void resumeExpiry(Path data) throws IOException {
         Path copy = new ServerFiles(data, context.files().state()).settingsCopy();
-        Path auto = data.resolve(ServerFiles.AUTO_CONFIG);
-        // Only data of a Quorate cluster may have the copy. The adoption of other data reads postgresql.auto.conf.
-        Path target = Files.exists(copy) ? copy : auto;
-        for (Path file : List.of(copy, auto)) {
+        for (Path file : List.of(copy, data.resolve(ServerFiles.AUTO_CONFIG))) {
             String old = Files.exists(file) ? RawText.read(file) : "";
             String text = ConfigText.lines(old).stream()
                     .filter(line -> !ConfigText.nameIn(line).equals(Optional.of(InheritedBackups.PARAMETER)))
                     .collect(Collectors.joining());
-            if (isKept && file.equals(target)) {
-                text += "\n" + ConfigText.setting(InheritedBackups.PARAMETER, plan.stanza());
-            }
             if (!text.equals(old)) {
                 context.writer().write(file, RawText.bytes(text));
             }

@@ -351,23 +351,15 @@ class FreshRestoreIT {
 
     @Tag("slow")
     @Test
-    void a_script_does_not_take_over_a_stanza_that_receives_wal_during_the_restore() throws Exception {
+    void a_drill_gets_no_setting_that_writes_to_the_stanza() throws Exception {
         Files.writeString(
                 origin.dataFile("quorate.settings"),
                 archiving() + "backup.stanza = 'test'\ndump.directory = '/dumps'\nwork_mem = '7MB'\n");
         Files.writeString(origin.dataFile("postgresql.auto.conf"), archiving(), StandardOpenOption.APPEND);
         backUp("full");
-        List<String> messages = new ArrayList<>();
 
-        host.done(new FreshRestore(host.settings(), host.account(), to("latest"), StanzaUse.UNSPECIFIED).run(phase -> {
-            messages.add(phase);
-            if (phase.startsWith("replaying WAL")) {
-                insert(1);
-                archive();
-            }
-        }));
+        host.done(new FreshRestore(host.settings(), host.account(), to("latest"), StanzaUse.DRILL).run(phase -> {}));
 
-        assertThat(messages).anyMatch(line -> line.contains("does not take over") && line.contains("WAL was archived"));
         assertThat(host.dataFile("quorate.settings"))
                 .content()
                 .contains("archive_mode = 'off'", "max_logical_replication_workers = '0'", "7MB")
@@ -377,22 +369,24 @@ class FreshRestoreIT {
 
     @Test
     @Tag("slow")
-    void a_failed_search_for_the_old_cluster_is_a_warning_and_prevents_only_an_unconfirmed_takeover() throws Exception {
-        StanzaTakeover confirmed = new StanzaTakeover(context(), plan, StanzaUse.TAKE_OVER, Deadline.in(LIMIT));
-        StanzaTakeover unconfirmed = new StanzaTakeover(context(), plan, StanzaUse.UNSPECIFIED, Deadline.in(LIMIT));
+    void a_takeover_warns_if_the_old_cluster_archives_wal_or_the_search_for_it_fails() throws Exception {
+        StanzaTakeover takeover = new StanzaTakeover(context(), plan, StanzaUse.TAKE_OVER, Deadline.in(LIMIT));
         Path data = Files.createDirectory(servers.root().resolve("restored"));
-        Files.writeString(data.resolve("postgresql.auto.conf"), "");
+        List<String> warnings = new ArrayList<>();
+
+        insert(1);
+        archive();
+        assertThat(takeover.apply(data, line -> {}, warnings::add, Deadline.in(LIMIT)))
+                .isTrue();
         for (String name : List.of("backup.info", "backup.info.copy")) {
             Files.writeString(repository.resolve("backup/test/" + name), "damaged");
         }
-        List<String> warnings = new ArrayList<>();
-
-        assertThat(confirmed.apply(data, line -> {}, warnings::add, Deadline.in(LIMIT)))
+        assertThat(takeover.apply(data, line -> {}, warnings::add, Deadline.in(LIMIT)))
                 .isTrue();
-        assertThat(unconfirmed.apply(data, line -> {}, warnings::add, Deadline.in(LIMIT)))
-                .isFalse();
 
-        assertThat(warnings).hasSize(2).allMatch(line -> line.contains("may be running, because the check failed"));
+        assertThat(warnings).hasSize(2);
+        assertThat(warnings.get(0)).contains("WAL was archived during the restore");
+        assertThat(warnings.get(1)).contains("may be running, because the check failed");
     }
 
     @Test
@@ -400,23 +394,19 @@ class FreshRestoreIT {
     void no_inherited_backup_expires_until_the_takeover_is_confirmed() throws Exception {
         String inherited = backUp("full");
         Path data = Files.createDirectory(servers.root().resolve("restored"));
-        assertThat(new StanzaTakeover(context(), plan, StanzaUse.UNSPECIFIED, Deadline.in(LIMIT))
-                        .apply(data, line -> {}, line -> {}, Deadline.in(LIMIT)))
-                .isTrue();
-        assertThat(data.resolve("quorate.settings"))
-                .as("in a backup without Quorate")
-                .doesNotExist();
-        assertThat(data.resolve("postgresql.auto.conf")).content().contains("repository.keep_inherited = 'test'");
         Path copy = Files.writeString(
                 data.resolve("quorate.settings"),
                 "backup.stanza = 'test'\nbackup.keep = '1'\nbackup.repository = '%s'\nbackup.config = '%s'\n"
-                        .formatted(repository, ownFile));
+                                .formatted(repository, ownFile)
+                        + "repository.keep_inherited = 'test'\n");
         long version = 0;
 
-        for (StanzaUse use : List.of(StanzaUse.UNSPECIFIED, StanzaUse.TAKE_OVER)) {
-            assertThat(new StanzaTakeover(context(), plan, use, Deadline.in(LIMIT))
-                            .apply(data, line -> {}, line -> {}, Deadline.in(LIMIT)))
-                    .isTrue();
+        for (boolean isConfirmed : List.of(false, true)) {
+            if (isConfirmed) {
+                assertThat(new StanzaTakeover(context(), plan, StanzaUse.TAKE_OVER, Deadline.in(LIMIT))
+                                .apply(data, line -> {}, line -> {}, Deadline.in(LIMIT)))
+                        .isTrue();
+            }
             PostgresSettings restored = SettingsCopy.read(copy).orElseThrow();
             origin.nodeSettings().recorded(new SettingsVersion(++version, restored, "ops", 1));
 
@@ -430,8 +420,7 @@ class FreshRestoreIT {
                     .isPresent();
 
             assertThat(Files.exists(repository.resolve("backup/test/" + inherited)))
-                    .as(use.name())
-                    .isEqualTo(use == StanzaUse.UNSPECIFIED);
+                    .isEqualTo(!isConfirmed);
         }
     }
 
