@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Preserves unarchived WAL that pg_rewind removes because its source no longer has it. The segments are kept in the
+ * Preserves unarchived WAL that a rebuild removes, or that pg_rewind removes because its source no longer has it. The segments are kept in the
  * state directory until {@link LateArchiving} has archived them. Only segments that belong entirely to the source's
  * history are kept, and none is moved back into {@code pg_wal}, so recovery never encounters WAL that the rewind has
  * undone. A failure here never fails the rewind.

@@ -112,8 +112,7 @@ public final class CloneRun {
         context.rejoin().reached(Boundary.BEFORE_MARKER);
         context.rejoin().begin("clone from " + source.name());
         DataDirectorySwap swap = new DataDirectorySwap(context);
-        Optional<Path> retained = swap.retainCurrent();
-        replaced.storeSummary(retained);
+        Optional<Path> retained = replaced.retain(swap, Deadline.in(stallLimit));
         context.rejoin().reached(Boundary.MOVED_ASIDE);
         swap.moveIntoPlace(context.files().cloning());
         context.rejoin().reached(Boundary.MOVED_INTO_PLACE);

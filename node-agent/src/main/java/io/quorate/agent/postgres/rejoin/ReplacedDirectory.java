@@ -3,11 +3,15 @@ package io.quorate.agent.postgres.rejoin;
 import io.quorate.agent.core.observation.DataDirectory;
 import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.os.SmallFiles;
+import io.quorate.agent.postgres.archive.RescuedWal;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.DataDirectoryProbe;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.rewind.SourceWal;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.agent.postgres.wal.TimelineHistory;
+import io.quorate.agent.postgres.wal.WalSegments;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,6 +33,10 @@ final class ReplacedDirectory {
     private final ServerContext context;
     private final RetainedRejoinData retainedData;
     private final Path pending;
+    private Optional<Successor> successor = Optional.empty();
+
+    /** The primary from whose WAL the directory has diverged. */
+    private record Successor(TimelineHistory history, long segmentBytes) {}
 
     ReplacedDirectory(ServerContext context) {
         this.context = context;
@@ -55,6 +63,7 @@ final class ReplacedDirectory {
             if (summary.isPresent()) {
                 context.writer().makeDirectory(context.files().divergent());
                 context.writer().write(pending, summary.get().text());
+                successor = Optional.of(new Successor(SourceWal.historyOf(session), WalSegments.segmentSize(session)));
             }
         } catch (SQLException | OperationFailed | IOException e) {
             LOG.atInfo()
@@ -70,8 +79,28 @@ final class ReplacedDirectory {
         context.writer().delete(pending);
     }
 
+    /**
+     * Renames the data directory, and returns its new path, or empty if it was empty. The unarchived WAL of a diverged node
+     * is handed to the archive as in a rewind, because no other node may have it. That of a damaged node is not.
+     */
+    Optional<Path> retain(DataDirectorySwap swap, Deadline deadline) throws IOException, OperationFailed {
+        RescuedWal rescued = new RescuedWal(context);
+        Optional<Long> system = DataDirectoryProbe.systemIdentifier(context.files());
+        boolean rescues =
+                successor.isPresent() && context.incarnation().damagedId().isEmpty();
+        if (rescues) {
+            rescued.hold(successor.get().history(), successor.get().segmentBytes(), deadline);
+        }
+        Optional<Path> retained = swap.retainCurrent();
+        if (rescues) {
+            rescued.keepRemoved(system);
+        }
+        storeSummary(retained);
+        return retained;
+    }
+
     /** Stores the summary together with the new path of the retained directory. */
-    void storeSummary(Optional<Path> retained) throws IOException {
+    private void storeSummary(Optional<Path> retained) throws IOException {
         if (retained.isEmpty() || Files.notExists(pending)) {
             return;
         }

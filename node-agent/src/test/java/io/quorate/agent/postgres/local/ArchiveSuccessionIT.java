@@ -402,8 +402,9 @@ class ArchiveSuccessionIT {
     }
 
     /** The next primary removed that WAL long ago, because it had marked it as archived. */
-    @Test
-    void rewind_preserves_unarchived_wal_except_for_the_diverged_part() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_rewind_or_clone_preserves_unarchived_wal_except_for_the_diverged_part(boolean isCloned) throws Exception {
         Path reachable = serveWithoutKeptWal();
         List<String> waiting = writeSegments(a);
         a.execute("CHECKPOINT");
@@ -416,7 +417,13 @@ class ArchiveSuccessionIT {
         promote(b, 5);
         assertThat(segmentsOf(b)).as("what b has").doesNotContainAnyElementsOf(waiting);
 
-        a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
+        if (isCloned) {
+            a.done(a.server().startFenced(LIMIT));
+            a.done(a.server().cloneFrom(b.asUpstream(), LIMIT));
+            servers.startStandby(a, b);
+        } else {
+            a.done(a.server().rewindTo(b.asUpstream(), LIMIT));
+        }
         assertThat(segmentsOf(a)).as("what a recovery reads").doesNotContainAnyElementsOf(waiting);
         a.restartAgent();
         Files.createFile(reachable);
