@@ -40,6 +40,7 @@ public enum EventCode {
     WAL_ARCHIVE_CHECKED(false, "reported on WAL that a previous primary may not have archived"),
     SERVER_REPAIRED(false, "repaired a role or a setting that Quorate needs"),
     LOST_WAL_KEPT(true, "refused a rewind, because it has WAL that a primary flushed and then lost"),
+    COMMITS_DISCARDED(false, "retains commits that the cluster has discarded"),
     UNKNOWN(false, "the details are not shown without a login");
 
     private static final String FACT_PREFIX = "code: ";

@@ -8,9 +8,11 @@ import io.quorate.client.output.TextTable.Cell;
 import io.quorate.common.ByteText;
 import io.quorate.common.LsnText;
 import io.quorate.common.PromotionCause;
+import io.quorate.common.status.DiscardedText;
 import io.quorate.common.status.EpochBegin;
 import io.quorate.common.status.Promotions;
 import io.quorate.proto.v1.ClusterHistory;
+import io.quorate.proto.v1.DiscardedCommits;
 import io.quorate.proto.v1.Durability;
 import io.quorate.proto.v1.Promotion;
 import java.io.IOException;
@@ -23,7 +25,12 @@ import java.util.stream.Collectors;
 /** Formats the output of {@code clusterctl history}, oldest promotion first. */
 public final class HistoryText {
     private static final List<String> HEADINGS =
-            List.of("EPOCH", "NO", "PRIMARY", "TL", "FROM", "FORK LSN", "LOST", "TIME", "REASON");
+            List.of("EPOCH", "NO", "PRIMARY", "TL", "FROM", "FORK LSN", "LOST", "DISCARDED", "TIME", "REASON");
+
+    private static final String LEGEND = """
+
+            LOST none: no commit that the synchronous standbys had confirmed was lost.
+            """;
 
     private static final int LAST_EPOCHS = 3;
 
@@ -66,26 +73,43 @@ public final class HistoryText {
 
     private static String loss(EpochBegin epoch, Style style) {
         String bytes = ByteText.of(epoch.promotion().getLostBytes());
-        return switch (epoch.loss()) {
+        String lost = switch (epoch.loss()) {
             case FIRST -> "";
-            case NOTHING -> "; no acknowledged write was lost";
-            case UNACKNOWLEDGED ->
-                "; no acknowledged write was lost (" + bytes + " of unacknowledged WAL was discarded)";
+            case NOTHING, UNACKNOWLEDGED -> "; no confirmed commit was lost";
             case NOT_KNOWN -> "; " + style.yellow("it is unknown whether writes were lost");
             case WRITES -> "; " + style.red("at least " + bytes + " of WAL were lost");
         };
+        return lost
+                + discarded(epoch.promotion(), epoch.loss(), epoch.discarded())
+                        .map(what -> "; " + style.yellow("discarded: " + what))
+                        .orElse("");
     }
 
-    /** Returns the promotions as a table. Each line ends with a line feed. */
+    /** Returns the commits that a rejoin has found, or until then the unconfirmed WAL that was known at the promotion. */
+    private static Optional<String> discarded(Promotion promotion, EpochBegin.Loss loss, List<DiscardedCommits> found) {
+        return DiscardedText.count(found)
+                .or(() -> Optional.of(ByteText.of(promotion.getLostBytes()) + " of unconfirmed WAL")
+                        .filter(_ -> loss == EpochBegin.Loss.UNACKNOWLEDGED));
+    }
+
+    /** Returns the promotions as a table, followed by the locations of discarded commits. Each line ends with a line feed. */
     public static String table(ClusterHistory history, Style style, LongFunction<String> clock) {
         if (history.getPromotionsCount() == 0) {
             return "cluster " + history.getCluster() + ": no promotion yet\n";
         }
         TextTable table = new TextTable(HEADINGS, Set.of("EPOCH", "NO", "TL", "FROM", "FORK LSN", "LOST"));
+        StringBuilder locations = new StringBuilder();
         for (int i = 0; i < history.getPromotionsCount(); i++) {
-            table.add(row(history.getPromotions(i), lossOf(history, i), time(history, i, clock), style));
+            Promotion promotion = history.getPromotions(i);
+            List<DiscardedCommits> found = Promotions.discardedBy(history, promotion);
+            table.add(row(promotion, lossOf(history, i), found, time(history, i, clock), style));
+            for (DiscardedCommits each : found) {
+                String what = DiscardedText.retained(
+                        each.getCommits(), each.getComplete(), each.getUnconfirmed(), each.getLocation());
+                locations.append("Epoch " + promotion.getEpoch() + ": " + each.getNode() + " " + what + "\n");
+            }
         }
-        return table.render();
+        return table.render() + LEGEND + locations;
     }
 
     private static EpochBegin.Loss lossOf(ClusterHistory history, int index) {
@@ -97,11 +121,16 @@ public final class HistoryText {
         return millis == 0 ? Optional.empty() : Optional.of(clock.apply(millis));
     }
 
-    private static List<Cell> row(Promotion promotion, EpochBegin.Loss loss, Optional<String> time, Style style) {
+    private static List<Cell> row(
+            Promotion promotion,
+            EpochBegin.Loss loss,
+            List<DiscardedCommits> found,
+            Optional<String> time,
+            Style style) {
         Cell lost = switch (loss) {
-            case FIRST, NOTHING -> new Cell("none");
+            case FIRST, NOTHING, UNACKNOWLEDGED -> new Cell("none");
             case NOT_KNOWN -> new Cell("unknown", style::yellow);
-            case UNACKNOWLEDGED, WRITES -> new Cell("at least " + ByteText.of(promotion.getLostBytes()), style::red);
+            case WRITES -> new Cell("at least " + ByteText.of(promotion.getLostBytes()), style::red);
         };
         return List.of(
                 new Cell(Long.toString(promotion.getEpoch())),
@@ -111,6 +140,9 @@ public final class HistoryText {
                 new Cell(Integer.toUnsignedString(promotion.getParentTimeline())),
                 new Cell(LsnText.of(promotion.getForkLsn())),
                 lost,
+                discarded(promotion, loss, found)
+                        .map(what -> new Cell(what, style::yellow))
+                        .orElse(new Cell("-")),
                 new Cell(time.orElse("-")),
                 new Cell(promotion.getReason()));
     }
@@ -126,9 +158,22 @@ public final class HistoryText {
                 promotions.object(fields -> {
                     write(fields, promotion, cause, loss);
                     fields.field("time", time.orElse(null));
+                    fields.array("discarded", all -> write(all, Promotions.discardedBy(history, promotion)));
                 });
             }
         }));
+    }
+
+    private static void write(JsonText json, List<DiscardedCommits> found) throws IOException {
+        for (DiscardedCommits each : found) {
+            json.object(fields -> {
+                fields.field("node", each.getNode());
+                fields.field("commits", each.getCommits());
+                fields.field("complete", each.getComplete());
+                fields.field("unconfirmed", each.getUnconfirmed());
+                fields.field("location", each.getLocation());
+            });
+        }
     }
 
     private static void write(JsonText json, Promotion promotion, PromotionCause cause, EpochBegin.Loss loss)

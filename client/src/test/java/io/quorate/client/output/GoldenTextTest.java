@@ -39,6 +39,7 @@ import io.quorate.common.status.RollingRestartPlan;
 import io.quorate.proto.v1.CheckNodeReply;
 import io.quorate.proto.v1.ClusterHistory;
 import io.quorate.proto.v1.ClusterStatus;
+import io.quorate.proto.v1.DiscardedCommits;
 import io.quorate.proto.v1.NodeExplanation;
 import io.quorate.proto.v1.NodeState;
 import io.quorate.proto.v1.NumberedDecision;
@@ -52,6 +53,7 @@ import io.quorate.proto.v1.SwitchoverProgress;
 import io.quorate.proto.v1.VersionReply;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -88,11 +90,28 @@ class GoldenTextTest {
                 .addPromotions(promotion(2, "n2").setNumber(2).setReason("restarted in place"))
                 .addPromotions(promotion(3, "n3").setReason("alice@ops").setLostBytes(5_440))
                 .addPromotions(promotion(4, "n1").setReason("failover to n1 by alice@ops"))
-                .addAllBeganAsync(List.of(false, false, false, false, false))
+                .addPromotions(promotion(5, "n2").setReason("the lease of n1 expired"))
+                .addPromotions(
+                        promotion(6, "n3").setReason("the lease of n2 expired").setLostBytes(512))
+                .addAllBeganAsync(Collections.nCopies(7, false))
+                .addDiscarded(
+                        discarded(5, "n2", 2, "/var/lib/quorate/data.moved-1").setComplete(true))
+                .addDiscarded(discarded(5, "n3", 7, "/var/lib/quorate/data.moved-2"))
+                .addDiscarded(discarded(6, "n1", 1, "/var/lib/quorate/state/postgres/divergent/3")
+                        .setComplete(true)
+                        .setUnconfirmed(true))
                 .build();
 
         Golden.check("history-loss.txt", HistoryText.table(history, Style.PLAIN, TimeOfDay.clock(false)));
         Golden.check("history-loss.json", HistoryText.json(history, TimeOfDay.clock(true)));
+    }
+
+    private static DiscardedCommits.Builder discarded(long timeline, String node, long commits, String location) {
+        return DiscardedCommits.newBuilder()
+                .setTimeline(timeline)
+                .setNode(node)
+                .setCommits(commits)
+                .setLocation(location);
     }
 
     @Test

@@ -14,8 +14,8 @@ class LastChangeTest {
     void a_later_epoch_of_the_same_primary_hides_no_loss() {
         Promotion second = Promotion.newBuilder().setHolder("n2").build();
         List<EpochBegin> epochs = List.of(
-                new EpochBegin(second, Optional.of("n2"), EpochBegin.Loss.NOTHING),
-                new EpochBegin(second, Optional.of("n1"), EpochBegin.Loss.NOT_KNOWN));
+                new EpochBegin(second, Optional.of("n2"), EpochBegin.Loss.NOTHING, List.of()),
+                new EpochBegin(second, Optional.of("n1"), EpochBegin.Loss.NOT_KNOWN, List.of()));
 
         assertThat(HistoryText.lastChange(epochs, Style.PLAIN))
                 .isEqualTo("last change of primary: n1 -> n2; it is unknown whether writes were lost\n");

@@ -166,11 +166,11 @@ class StatusCommandTest {
         assertThat(out.text.toString())
                 .containsSubsequence(
                         "n1 accepts writes\n",
-                        "last change of primary: n3 -> n1; no acknowledged write was lost\n",
+                        "last change of primary: n3 -> n1; no confirmed commit was lost\n",
                         "problems:\n  n3: the node is unreachable",
                         "NAME  ROLE",
                         "lease: n1",
-                        "epochs:\n  3  n1  the lease of n3 expired; no acknowledged write was lost\n  2  n3  first primary of a new cluster\n");
+                        "epochs:\n  3  n1  the lease of n3 expired; no confirmed commit was lost\n  2  n3  first primary of a new cluster\n");
     }
 
     @Test

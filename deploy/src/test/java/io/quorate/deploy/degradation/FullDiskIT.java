@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.consensus.needs.Requires;
 import io.quorate.deploy.harness.ClusterStatus;
-import io.quorate.deploy.harness.DataIncarnation;
 import io.quorate.deploy.harness.LocalCluster;
 import io.quorate.deploy.harness.ProgramRun;
+import io.quorate.deploy.harness.SmallVolumes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,48 +24,32 @@ class FullDiskIT {
     private static final Duration TIMEOUT = LocalCluster.STARTUP_TIMEOUT;
     private static final long MB = 1 << 20;
 
-    private final List<Path> mounted = new ArrayList<>();
-
     @Test
     @Requires(root = true)
     void full_volumes_are_reported_and_stop_no_agent() throws IOException {
-        try (LocalCluster cluster = LocalCluster.up(3, Map.of())) {
-            try {
-                moveToSmallVolumes(cluster);
-                allNodesAlmostFull(cluster);
-                allNodesFull(cluster);
-                onlyThePrimaryFull(cluster);
-                aWriterThatTakesTheReserve(cluster);
-            } finally {
-                cluster.run("down");
-                mounted.forEach(volume -> run("umount", "-l", volume.toString()));
+        try (LocalCluster cluster = LocalCluster.up(3, Map.of());
+                SmallVolumes volumes = new SmallVolumes(cluster)) {
+            cluster.awaitHealthy(TIMEOUT);
+            cluster.succeed("down");
+            for (String name : cluster.names()) {
+                volumes.mount(name, "600m");
             }
+            cluster.succeed("up");
+            freeVolumes(cluster);
+            allNodesAlmostFull(cluster);
+            allNodesFull(cluster);
+            onlyThePrimaryFull(cluster);
+            aWriterThatTakesTheReserve(cluster);
         }
-    }
-
-    private void moveToSmallVolumes(LocalCluster cluster) throws IOException {
-        cluster.awaitHealthy(TIMEOUT);
-        cluster.succeed("down");
-        for (String name : cluster.names()) {
-            String home = cluster.node(name).toString();
-            String copy = cluster.directory.resolveSibling(name).toString();
-            run("cp", "-a", home, copy);
-            run("mount", "-t", "tmpfs", "-o", "size=600m", "none", home);
-            mounted.add(cluster.node(name));
-            run("cp", "-a", "--no-target-directory", copy, home);
-            DataIncarnation.carryOver(cluster.node(name));
-        }
-        cluster.succeed("up");
-        freeVolumes(cluster);
     }
 
     private static void allNodesAlmostFull(LocalCluster cluster) throws IOException {
         ClusterStatus before = createTable(cluster);
         List<String> agents = agents(cluster);
-        cluster.names().forEach(name -> fillVolume(cluster, name, 100 * MB));
+        cluster.names().forEach(name -> SmallVolumes.fill(cluster, name, 100 * MB));
         awaitProblem(cluster, cluster.names(), "disk space is low");
 
-        cluster.names().forEach(name -> fillVolume(cluster, name, 32 * MB));
+        cluster.names().forEach(name -> SmallVolumes.fill(cluster, name, 32 * MB));
         awaitProblem(cluster, cluster.names(), "disk space is almost exhausted");
         ProgramRun check = cluster.run("clusterctl", "check", "--nagios", "disk");
         assertThat(check.exitCode()).isEqualTo(2);
@@ -80,7 +64,7 @@ class FullDiskIT {
     private static void allNodesFull(LocalCluster cluster) throws IOException {
         createTable(cluster);
         List<String> agents = agents(cluster);
-        cluster.names().forEach(name -> fillVolume(cluster, name, 0));
+        cluster.names().forEach(name -> SmallVolumes.fill(cluster, name, 0));
         awaitProblem(cluster, cluster.names(), "a volume of PostgreSQL is full");
         assertThat(cluster.run("clusterctl", "check", "--nagios", "primary").exitCode())
                 .isEqualTo(2);
@@ -91,7 +75,7 @@ class FullDiskIT {
 
     private static void onlyThePrimaryFull(LocalCluster cluster) throws IOException {
         String full = createTable(cluster).primary().orElseThrow();
-        fillVolume(cluster, full, 0);
+        SmallVolumes.fill(cluster, full, 0);
 
         String next = cluster.await(
                         "another primary",
@@ -114,7 +98,7 @@ class FullDiskIT {
         Path reserve = cluster.node(standby).resolve("state/disk-reserve");
         cluster.awaitThat("PostgreSQL is killed", TIMEOUT, () -> {
             if (Files.size(reserve) > 4 * MB && cluster.node(standby).toFile().getUsableSpace() > 2 * MB) {
-                fillVolume(cluster, standby, 0);
+                SmallVolumes.fill(cluster, standby, 0);
             }
             return Files.size(reserve) <= 4 * MB;
         });
@@ -163,17 +147,10 @@ class FullDiskIT {
                                         && text.contains(cluster.node(name).toString()))));
     }
 
-    /** Fills the volume up to this many free bytes. A failure means that the volume is full already. */
-    private static void fillVolume(LocalCluster cluster, String name, long free) {
-        Path filler = cluster.node(name).resolve("filler");
-        long more = cluster.node(name).toFile().getUsableSpace() - free;
-        run("sh", "-c", "head -c " + more + " /dev/zero >>\"$0\"; true", filler.toString());
-    }
-
     /** Removes the filler files, and waits until the cluster is healthy and the reserves are restored. */
     private static void freeVolumes(LocalCluster cluster) throws IOException {
         for (String name : cluster.names()) {
-            Files.deleteIfExists(cluster.node(name).resolve("filler"));
+            SmallVolumes.free(cluster, name);
         }
         cluster.awaitThat(
                 "the reserves",
@@ -199,10 +176,5 @@ class FullDiskIT {
     private static String agent(LocalCluster cluster, String name) throws IOException {
         Path file = cluster.node(name).resolve("agent.pid");
         return Files.exists(file) ? Files.readString(file).strip() : "";
-    }
-
-    private static void run(String... command) {
-        ProgramRun run = ProgramRun.of(Map.of(), TIMEOUT, List.of(command));
-        assertThat(run.exitCode()).as(run.output()).isZero();
     }
 }

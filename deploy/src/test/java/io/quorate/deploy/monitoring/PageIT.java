@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("monitoring")
 @Requires(tools = "chromium")
 class PageIT {
-    private static final String NOTHING_LOST = "No acknowledged write was lost";
+    private static final String NOTHING_LOST = "No commit that the synchronous standbys had confirmed was lost";
 
     @TempDir
     Path directory;

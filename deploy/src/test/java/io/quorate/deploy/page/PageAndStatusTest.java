@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.quorate.agent.core.events.DiscardReporter;
+import io.quorate.agent.core.observation.RetainedCommits;
 import io.quorate.client.invocation.TimeOfDay;
 import io.quorate.client.output.Style;
 import io.quorate.client.status.HistoryText;
@@ -17,10 +19,13 @@ import io.quorate.common.status.EpochBegin;
 import io.quorate.common.status.MemberView;
 import io.quorate.common.status.ProblemList;
 import io.quorate.consensus.model.ClusterSettings;
+import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.DecisionLog;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
+import io.quorate.consensus.model.LoggedDecision;
 import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.proto.v1.BackupFigures;
@@ -218,6 +223,40 @@ class PageAndStatusTest {
                 .as("after the older promotions have been dropped from the history")
                 .extracting(begin -> begin.loss().name().toLowerCase(Locale.ROOT))
                 .containsExactly(loss.equals("nothing") ? "first" : loss);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            QUORUM | 2          | the lease of node-a expired | 2 unconfirmed commits
+            QUORUM | 2          | failover to node-b by alice | 2 commits
+            QUORUM | 1000000002 | the lease of node-a expired | 2 commits
+            QUORUM | 2          | a reason of a later version | 2 commits
+            ASYNC  | 2          | the lease of node-a expired | 2 commits
+            """)
+    void both_count_the_commits_that_a_rejoin_has_found(
+            Durability durability, long epoch, String reason, String count) {
+        use(cluster, durability);
+        Promotion next = new Promotion(
+                new Epoch(epoch), 1, NODE_B, new Timeline(3), ClusterStates.TIMELINE, ClusterStates.FORK, reason, 0);
+        cluster.change(state -> {
+            ClusterState promoted = state.change()
+                    .history(List.of(state.history().getFirst(), next))
+                    .build();
+            List<LoggedDecision> events = new ArrayList<>();
+            new DiscardReporter(
+                            NODE_A,
+                            note -> events.add(
+                                    new LoggedDecision(NODE_A, note.epoch(), "", note.what(), note.facts(), "", 0)))
+                    .update(promoted, List.of(new RetainedCommits(ClusterStates.TIMELINE, 2, true, "/srv/old data")));
+            return promoted.change().decisions(DecisionLog.EMPTY.with(events)).build();
+        });
+
+        assertThat(HistoryText.table(cluster.history(), Style.PLAIN, TimeOfDay.clock(false)))
+                .contains("  " + count + "  ", "Epoch " + epoch + ": node-a retains " + count, "in /srv/old data\n");
+        assertThat(cluster.document("now.json").at("/epochs/0/discarded").asText())
+                .isEqualTo(count);
+        assertThat(cluster.document("now.json").toString() + cluster.document("events.json"))
+                .doesNotContain("/srv");
     }
 
     @Test

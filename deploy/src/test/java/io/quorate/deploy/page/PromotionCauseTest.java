@@ -53,7 +53,7 @@ import org.junit.jupiter.api.Test;
  * unless a test changes it.
  */
 class PromotionCauseTest {
-    private static final String NO_LOSS = "no acknowledged write was lost";
+    private static final String NO_LOSS = "no confirmed commit was lost";
     private static final WalPosition END_OF_WAL = ClusterStates.position("0/3000100");
     private static final Duration LONG_AGO = Duration.ofMinutes(1);
 
@@ -111,7 +111,7 @@ class PromotionCauseTest {
         promote(NODE_A, ClusterStates.EPOCH);
 
         assertThat(HistoryText.table(cluster.history(), Style.PLAIN, TimeOfDay.clock(false)))
-                .endsWith("unknown  -     restarted in place\n");
+                .contains("unknown  -          -     restarted in place\n");
     }
 
     @Test
@@ -133,14 +133,15 @@ class PromotionCauseTest {
 
         assertThat(HistoryText.table(cluster.history(), Style.PLAIN, TimeOfDay.clock(false))
                         .lines()
-                        .skip(2))
+                        .skip(2)
+                        .takeWhile(line -> !line.isEmpty()))
                 .map(line -> line.replaceFirst(".*/\\w+ +", "").replaceAll(" +", " "))
                 .containsExactly(
-                        "none - restarted in place",
-                        "unknown - restore by al",
-                        "none - restarted in place",
-                        "none - upgrade to PostgreSQL 18 by bo",
-                        "unknown - return to retained data by cy");
+                        "none - - restarted in place",
+                        "unknown - - restore by al",
+                        "none - - restarted in place",
+                        "none - - upgrade to PostgreSQL 18 by bo",
+                        "unknown - - return to retained data by cy");
         assertThat(cluster.history().getReasonCodes(2)).isEqualTo("restore");
     }
 
@@ -180,7 +181,7 @@ class PromotionCauseTest {
         cluster.change(state -> ClusterStates.quorum(ClusterStates.healthy()));
         promote(NODE_A, ClusterStates.EPOCH);
         assertThat(HistoryText.table(cluster.history(), Style.PLAIN, TimeOfDay.clock(false)))
-                .endsWith("none  -     restarted in place\n");
+                .contains("none  -          -     restarted in place\n");
 
         List<LoggedDecision> noted = new ArrayList<>();
         LostWalEvents events = new LostWalEvents(
@@ -198,7 +199,7 @@ class PromotionCauseTest {
             return recorded;
         });
         assertThat(HistoryText.table(cluster.history(), Style.PLAIN, TimeOfDay.clock(false)))
-                .endsWith("unknown  -     restarted in place\n");
+                .contains("unknown  -          -     restarted in place\n");
     }
 
     @Test
@@ -223,7 +224,7 @@ class PromotionCauseTest {
                             .asText())
                     .isEqualTo(code);
             assertThat(HistoryText.table(history, Style.PLAIN, TimeOfDay.clock(false)))
-                    .endsWith((loss.equals("nothing") ? "none  -     " : "unknown  -     ")
+                    .contains((loss.equals("nothing") ? "none" : "unknown") + "  -          -     "
                             + history.getPromotions(1).getReason() + "\n");
             String output = watch(history);
             assertThat(output).contains(history.getPromotions(1).getReason());

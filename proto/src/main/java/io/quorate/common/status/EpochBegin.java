@@ -2,6 +2,7 @@ package io.quorate.common.status;
 
 import io.quorate.common.PromotionCause;
 import io.quorate.proto.v1.ClusterHistory;
+import io.quorate.proto.v1.DiscardedCommits;
 import io.quorate.proto.v1.Durability;
 import io.quorate.proto.v1.Promotion;
 import java.util.ArrayList;
@@ -12,8 +13,9 @@ import java.util.Optional;
  * The first promotion of an epoch, and the data loss that it caused.
  *
  * @param before the previous primary; empty at the start of the history
+ * @param discarded the commits that nodes have found later, when they rejoined
  */
-public record EpochBegin(Promotion promotion, Optional<String> before, Loss loss) {
+public record EpochBegin(Promotion promotion, Optional<String> before, Loss loss, List<DiscardedCommits> discarded) {
     /**
      * The epoch increment for each quorum recovery. The decimal digits of an epoch from the tenth upwards count the
      * recoveries.
@@ -27,8 +29,9 @@ public record EpochBegin(Promotion promotion, Optional<String> before, Loss loss
     public enum Loss {
         /** There was no previous primary. */
         FIRST,
+        /** No commit that the synchronous standbys had confirmed was lost. Other commits may have been discarded. */
         NOTHING,
-        /** WAL was discarded, but it contained no acknowledged commit. */
+        /** Like {@link #NOTHING}, but the previous primary is known to have written more WAL. */
         UNACKNOWLEDGED,
         NOT_KNOWN,
         WRITES
@@ -45,7 +48,13 @@ public record EpochBegin(Promotion promotion, Optional<String> before, Loss loss
             Promotion promotion = history.getPromotions(i);
             if (promotion.getNumber() == 1) {
                 Optional<String> before = previous(history, i).map(Promotion::getHolder);
-                epochs.add(0, new EpochBegin(promotion, before, lossOf(history, i, durability)));
+                epochs.add(
+                        0,
+                        new EpochBegin(
+                                promotion,
+                                before,
+                                lossOf(history, i, durability),
+                                Promotions.discardedBy(history, promotion)));
             }
         }
         return epochs;

@@ -1,5 +1,6 @@
 package io.quorate.agent.api.grpc;
 
+import io.quorate.agent.core.events.DiscardEvent;
 import io.quorate.agent.postgres.format.RestoreMark;
 import io.quorate.common.EventCode;
 import io.quorate.common.LegacyText;
@@ -12,6 +13,7 @@ import io.quorate.consensus.model.LoggedDecision;
 import io.quorate.consensus.model.Promotion;
 import io.quorate.consensus.model.ReasonFields;
 import io.quorate.proto.v1.ClusterHistory;
+import io.quorate.proto.v1.DiscardedCommits;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,6 +35,15 @@ final class PromotionDetails {
                 .collect(Collectors.groupingBy(Promotion::epoch, LinkedHashMap::new, Collectors.toList()))
                 .values()
                 .forEach(new PromotionDetails(state, history)::addEpoch);
+        for (DiscardEvent event : DiscardEvent.in(state)) {
+            history.addDiscarded(DiscardedCommits.newBuilder()
+                    .setTimeline(event.timeline())
+                    .setNode(event.node().name())
+                    .setCommits(event.commits())
+                    .setComplete(event.isComplete())
+                    .setUnconfirmed(event.isUnconfirmed(state))
+                    .setLocation(event.location()));
+        }
     }
 
     private void addEpoch(List<Promotion> promotions) {

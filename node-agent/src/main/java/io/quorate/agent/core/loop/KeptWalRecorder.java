@@ -2,10 +2,12 @@ package io.quorate.agent.core.loop;
 
 import io.quorate.agent.core.decision.LastCopy;
 import io.quorate.agent.core.decision.LostWal;
+import io.quorate.agent.core.events.DiscardReporter;
 import io.quorate.agent.core.events.LostWalEvents;
 import io.quorate.agent.core.observation.NodeState;
 import io.quorate.agent.core.observation.NodeStatus;
 import io.quorate.agent.core.observation.NodeView;
+import io.quorate.agent.core.server.PostgresServer;
 import io.quorate.consensus.command.RecordKeptWal;
 import io.quorate.consensus.log.Proposals;
 import io.quorate.consensus.model.Acknowledgements;
@@ -14,21 +16,28 @@ import io.quorate.consensus.model.Timeline;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Records in the Raft log whether this node keeps commits that the cluster has lost. Confined to the loop thread. */
+/** Records in the Raft log whether this node keeps commits that the cluster has lost or discarded. Confined to the loop thread. */
 final class KeptWalRecorder {
     private static final Duration RETRY = Duration.ofSeconds(2);
 
     private final Proposals proposals;
     private final LostWalEvents events;
+    private final PostgresServer server;
+    private final DiscardReporter discards;
     private final Stopwatch sinceProposed;
 
     KeptWalRecorder(NodeParts parts) {
         proposals = parts.proposals();
         events = new LostWalEvents(parts.journal());
+        server = parts.server();
+        discards = new DiscardReporter(parts.self(), parts.journal());
         sinceProposed = new Stopwatch(parts.nanoTime());
     }
 
     void update(NodeView view, NodeStatus status) {
+        if (view.isCaughtUp()) {
+            server.rejoinSteps().ifPresent(steps -> discards.update(view.state(), steps.retainedCommits()));
+        }
         if (status.isRewindRefused()) {
             Optional<Timeline> incomplete = LastCopy.kept(view)
                     .flatMap(own -> own.incompleteTimeline(view.state()))

@@ -1,9 +1,11 @@
 package io.quorate.agent.core.server;
 
+import io.quorate.agent.core.observation.RetainedCommits;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -30,6 +32,9 @@ public interface RejoinSteps {
 
     /** Returns whether an interrupted rewind has left what {@link #resumeRewind} needs. Does not block; any thread may call it. */
     boolean canResumeRewind();
+
+    /** Returns the latest sets of discarded commits that this node retains, oldest first. Does not block; any thread may call it. */
+    List<RetainedCommits> retainedCommits();
 
     /** Finishes an interrupted rewind, from the same primary or another one. It ends like {@link PostgresServer#rewindTo}. */
     ActionResult<Void> resumeRewind(Upstream upstream, Duration stallLimit);

@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.datadir;
 import io.quorate.agent.core.observation.BackupReport;
 import io.quorate.agent.core.observation.MissingData;
 import io.quorate.agent.core.observation.Remarks;
+import io.quorate.agent.core.observation.RetainedCommits;
 import io.quorate.agent.core.observation.SlotReport;
 import io.quorate.agent.os.Progress;
 import io.quorate.common.ProblemCode;
@@ -33,6 +34,7 @@ public final class Problems {
     private final Set<String> repairs = new LinkedHashSet<>();
     private Optional<Remark> serverError = Optional.empty();
     private final Map<MissingData, Deadline> missingData = new LinkedHashMap<>();
+    private List<RetainedCommits> retainedCommits = List.of();
     private boolean restartWaits;
     private BackupReport backups = BackupReport.NONE;
     private SlotReport slots = SlotReport.NONE;
@@ -173,6 +175,14 @@ public final class Problems {
      */
     public synchronized void setServerError(Optional<Remark> message) {
         serverError = message;
+    }
+
+    public synchronized void setRetainedCommits(List<RetainedCommits> commits) {
+        retainedCommits = List.copyOf(commits);
+    }
+
+    public synchronized List<RetainedCommits> retainedCommits() {
+        return retainedCommits;
     }
 
     public synchronized void setRestartPending(boolean isPending) {

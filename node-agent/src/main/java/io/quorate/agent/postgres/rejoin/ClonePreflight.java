@@ -12,6 +12,7 @@ import io.quorate.agent.postgres.datadir.OperationNotStarted;
 import io.quorate.agent.postgres.datadir.ServerFiles;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.wal.WalSegments;
+import io.quorate.common.LegacyText;
 import io.quorate.common.host.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -145,7 +146,7 @@ final class ClonePreflight {
                             ? ""
                             : " in addition to the current data ('clusterctl reinit "
                                     + context.settings().node() + " --discard-old-data' deletes that first)";
-            throw new OperationNotStarted("not enough disk space for a clone" + beside + ": " + shortage.get());
+            throw new OperationNotStarted(LegacyText.NO_SPACE_LEFT + " for a clone" + beside + ": " + shortage.get());
         }
     }
 

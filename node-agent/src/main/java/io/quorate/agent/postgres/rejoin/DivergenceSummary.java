@@ -68,6 +68,11 @@ record DivergenceSummary(
                 && !wanted.lsn().isAfter(end.lsn());
     }
 
+    /** Returns true if all of the WAL was read, so that the contents are not only a minimum. */
+    boolean isComplete() {
+        return gap.isEmpty() && missingSegments == 0;
+    }
+
     String text() {
         Divergence.WalRange last = divergence.ranges().getLast();
         String example = "pg_waldump " + String.join(" ", WalDump.arguments(last, Path.of(".")));

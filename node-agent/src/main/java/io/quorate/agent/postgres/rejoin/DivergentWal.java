@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.rejoin;
 
+import io.quorate.agent.core.decision.AcceptedLoss;
 import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.os.SmallFiles;
 import io.quorate.agent.postgres.config.ServerContext;
@@ -48,6 +49,7 @@ final class DivergentWal {
      * the rewind is attempted.
      *
      * @return the divergence; empty if this node has no WAL of its own
+     * @throws CloneRequired if the WAL alone is not enough to retain, or exceeds the quota
      */
     Optional<Divergence> retain(Upstream upstream, ServerSession session, ServerSnapshot before, Deadline deadline)
             throws IOException, SQLException, OperationFailed, InterruptedException {
@@ -55,10 +57,36 @@ final class DivergentWal {
         ControlData control = context.programs().controlData(context.files().data(), deadline);
         Optional<Divergence> found = divergence(session, before, deadline);
         if (found.isPresent()) {
+            requireNoAcknowledgedCommit(found.get(), before, deadline);
             Removal removal = upstream.isSource() ? Removal.OPERATOR : Removal.QUOTA;
             retain("rewind", "to " + upstream.node(), removal, new Origin(control), found.get(), before, deadline);
         }
         return found;
+    }
+
+    /**
+     * Refuses a rewind that would remove commits after a forced promotion. Clients may have been told that they succeeded,
+     * and their rows can be queried in a data directory, but not in saved WAL. Unreadable WAL may contain such commits too.
+     */
+    private void requireNoAcknowledgedCommit(Divergence divergence, ServerSnapshot before, Deadline deadline)
+            throws CloneRequired, InterruptedException {
+        if (context.cluster()
+                .get()
+                .filter(state ->
+                        AcceptedLoss.isForcedAfter(state, divergence.fork().timeline()))
+                .isEmpty()) {
+            return;
+        }
+        WalDump.Description found =
+                new WalDump(context).describe(divergence, context.files().wal(), before.names(), deadline);
+        long commits = found.contents().commits();
+        if (commits > 0 || found.gap().isPresent()) {
+            String what = commits > 0
+                    ? "has " + WalDescriptions.transactions(commits)
+                    : "may have transactions (" + found.gap().orElseThrow() + ")";
+            throw new CloneRequired("this node " + what + " that a forced promotion has discarded, and a rewind would"
+                    + " destroy the rows. This node will be cloned, and its data directory will be retained");
+        }
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.rejoin;
 
+import io.quorate.agent.core.observation.RetainedCommits;
 import io.quorate.agent.core.server.ActionResult;
 import io.quorate.agent.core.server.RejoinSteps;
 import io.quorate.agent.core.server.Upstream;
@@ -19,6 +20,7 @@ import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.WalPosition;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -95,6 +97,11 @@ public final class LocalRejoinSteps implements RejoinSteps {
     @Override
     public boolean canResumeRewind() {
         return context.rejoin().resumeState().isPresent();
+    }
+
+    @Override
+    public List<RetainedCommits> retainedCommits() {
+        return context.problems().retainedCommits();
     }
 
     @Override

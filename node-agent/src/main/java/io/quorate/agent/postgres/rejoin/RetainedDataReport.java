@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.rejoin;
 
+import io.quorate.agent.core.observation.RetainedCommits;
 import io.quorate.agent.os.StateFile;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Problems;
@@ -47,7 +48,11 @@ public final class RetainedDataReport {
     public void refresh() {
         try {
             problems.report(RELATIONS, ProblemCode.RELATION_DATA_MISSING, missingOnSource());
-            problems.note(WAL, ProblemCode.WAL_DISCARDED, wal());
+            List<RetainedRejoinData.RetainedCopy> copies = retained.copies().stream()
+                    .filter(kept -> Files.exists(kept.wal()) && !kept.hasOnlyRelations())
+                    .toList();
+            problems.note(WAL, ProblemCode.WAL_DISCARDED, wal(copies));
+            problems.setRetainedCommits(commits(copies));
             problems.note(DIRECTORIES, ProblemCode.DATA_DIRECTORY_RETAINED, directories());
             problems.note(DELETIONS, ProblemCode.DATA_DIRECTORY_RETAINED, unfinishedDeletions());
             problems.report(DIRECTORIES, ProblemCode.TABLESPACE_SHARED, shared());
@@ -74,13 +79,16 @@ public final class RetainedDataReport {
         return messages;
     }
 
-    private List<String> wal() throws IOException {
-        List<RetainedRejoinData.RetainedCopy> existing = new ArrayList<>();
-        for (RetainedRejoinData.RetainedCopy kept : retained.copies()) {
-            if (Files.exists(kept.wal()) && !kept.hasOnlyRelations()) {
-                existing.add(kept);
-            }
-        }
+    /** Returns only the latest copies with commits, because each of them has an entry in the limited event log. */
+    private static List<RetainedCommits> commits(List<RetainedRejoinData.RetainedCopy> copies) {
+        return copies.reversed().stream()
+                .flatMap(kept -> kept.commits().stream())
+                .limit(MAX_LISTED)
+                .toList()
+                .reversed();
+    }
+
+    private List<String> wal(List<RetainedRejoinData.RetainedCopy> existing) {
         int older = Math.max(0, existing.size() - MAX_LISTED);
         List<String> messages = existing.subList(older, existing.size()).stream()
                 .map(RetainedDataReport::describe)

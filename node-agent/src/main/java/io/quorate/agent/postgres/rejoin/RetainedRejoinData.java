@@ -1,5 +1,6 @@
 package io.quorate.agent.postgres.rejoin;
 
+import io.quorate.agent.core.observation.RetainedCommits;
 import io.quorate.agent.os.DurableFiles;
 import io.quorate.agent.os.FileTree;
 import io.quorate.agent.os.SmallFiles;
@@ -86,6 +87,17 @@ public final class RetainedRejoinData {
 
         Optional<DivergenceSummary> summary() {
             return DivergenceSummary.parse(text);
+        }
+
+        /** Returns the commits that the summary counts, or empty if there are none. */
+        Optional<RetainedCommits> commits() {
+            return summary()
+                    .filter(summary -> summary.contents().commits() > 0)
+                    .map(summary -> new RetainedCommits(
+                            summary.divergence().fork().timeline(),
+                            summary.contents().commits(),
+                            summary.isComplete(),
+                            String.valueOf(holdsWal() ? path : wal().getParent())));
         }
 
         /** Returns the location of the WAL that the summary describes. */

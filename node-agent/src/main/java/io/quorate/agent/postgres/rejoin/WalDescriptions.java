@@ -37,7 +37,7 @@ public final class WalDescriptions {
                 : gap + "; " + summary.missingSegments() + " of its segments no longer existed";
     }
 
-    private static String transactions(long count) {
+    static String transactions(long count) {
         return count == 1 ? "1 transaction" : count + " transactions";
     }
 

@@ -24,11 +24,15 @@ function stamp(ms) {
 
 // The tone and the words for what the beginning of an epoch has cost.
 function loss(epoch) {
-  return {
+  const proven = 'No commit that the synchronous standbys had confirmed was lost';
+  const [tone, text] = {
     first: ['plain', ''],
-    nothing: ['good', 'No acknowledged write was lost'],
-    unacknowledged: ['good', `No acknowledged write was lost (${bytes(epoch.lost_bytes)} of unacknowledged WAL discarded)`],
+    nothing: ['good', proven],
+    unacknowledged: ['good', `${proven} (${bytes(epoch.lost_bytes)} of unconfirmed WAL discarded)`],
     not_known: ['warn', 'Writes may have been lost'],
     writes: ['bad', `At least ${bytes(epoch.lost_bytes)} of WAL was lost`],
   }[epoch.loss];
+  if (epoch.discarded === undefined) return [tone, text];
+  const found = `Discarded: ${epoch.discarded}, retained on ${epoch.retained_by.join(', ')}`;
+  return [tone === 'bad' ? tone : 'warn', text ? `${text}. ${found}` : found];
 }

@@ -114,7 +114,7 @@ class CloneBeginIT {
 
             assertRefused(
                     a.asUpstream(),
-                    "not enough disk space for a clone",
+                    "no space left for a clone",
                     "--discard-old-data",
                     "MB are needed in " + home,
                     "are free");

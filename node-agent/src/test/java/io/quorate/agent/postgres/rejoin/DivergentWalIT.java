@@ -3,12 +3,18 @@ package io.quorate.agent.postgres.rejoin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.core.observation.DataDirectory;
+import io.quorate.agent.core.observation.RetainedCommits;
 import io.quorate.agent.core.server.ActionResult;
 import io.quorate.agent.core.server.ActionResult.Extent;
 import io.quorate.agent.postgres.datadir.UnfinishedRejoin.Boundary;
 import io.quorate.agent.postgres.local.LocalPostgresServer;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.Timeline;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -78,6 +84,9 @@ class DivergentWalIT {
 
         a.restartAgent().observe();
         assertThat(a.server().problems()).anyMatch(problem -> problem.contains("3 transactions committed"));
+        assertThat(a.server().rejoinSteps().orElseThrow().retainedCommits())
+                .containsExactly(new RetainedCommits(
+                        ClusterStates.TIMELINE, 3, true, onlyCopy().toString()));
         delete(onlyCopy());
         a.restartAgent().observe();
         assertThat(a.server().problems()).noneMatch(problem -> problem.contains("transactions committed"));
@@ -163,6 +172,41 @@ class DivergentWalIT {
         delete(moved);
         a.restartAgent().observe();
         assertThat(a.server().problems()).isEmpty();
+    }
+
+    @Test
+    void after_a_forced_failover_commits_are_not_rewound_and_the_clone_retains_them() throws IOException {
+        Promotion forced = new Promotion(
+                new Epoch(2),
+                1,
+                ClusterStates.NODE_B,
+                new Timeline(3),
+                ClusterStates.TIMELINE,
+                ClusterStates.FORK,
+                "failover to node-b by anna",
+                0);
+        ClusterState state =
+                ClusterStates.healthy().change().history(List.of(forced)).build();
+        a.restartAgent(LARGE_QUOTA, binariesWithout("pg_waldump"))
+                .context()
+                .cluster()
+                .set(state);
+        assertThat(a.failed(a.server().rewindTo(b.asUpstream(), LIMIT)))
+                .contains("may have transactions", "will be cloned");
+        a.restartAgent(LARGE_QUOTA, b.settings().binaries()).context().cluster().set(state);
+
+        assertThat(a.server().rewindTo(b.asUpstream(), LIMIT))
+                .isInstanceOfSatisfying(ActionResult.Failed.class, failed -> {
+                    assertThat(failed.extent()).isEqualTo(Extent.FOR_DATA);
+                    assertThat(failed.reason()).contains("has 3 transactions", "will be cloned");
+                });
+
+        a.done(a.server().startFenced(LIMIT));
+        assertThat(a.query("SELECT count(*)::text FROM kept")).containsExactly("2");
+        a.done(a.server().cloneFrom(b.asUpstream(), LIMIT));
+        assertThat(a.server().rejoinSteps().orElseThrow().retainedCommits())
+                .containsExactly(new RetainedCommits(
+                        ClusterStates.TIMELINE, 3, true, onlyMoved().toString()));
     }
 
     @Test

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.quorate.agent.api.grpc.StatusAnswer;
 import io.quorate.agent.core.decision.Wording;
 import io.quorate.common.LegacyText;
+import io.quorate.common.status.DiscardedText;
 import io.quorate.common.status.EpochBegin;
 import io.quorate.consensus.codec.ModelCodec;
 import io.quorate.consensus.model.ClusterState;
@@ -12,6 +13,7 @@ import io.quorate.consensus.model.DecisionLog;
 import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.LoggedDecision;
 import io.quorate.proto.v1.ClusterHistory;
+import io.quorate.proto.v1.DiscardedCommits;
 import io.quorate.proto.v1.Promotion;
 import java.util.List;
 
@@ -47,6 +49,14 @@ final class Epochs {
                 .put("reason", Redactor.redactRuleText(promotion.getReason()))
                 .put("loss", Wording.word(begin.loss()))
                 .put("lost_bytes", promotion.getLostBytes());
+        DiscardedText.count(begin.discarded()).ifPresent(count -> {
+            epoch.put("discarded", count);
+            // The locations are omitted, because the page needs no login.
+            begin.discarded().stream()
+                    .map(DiscardedCommits::getNode)
+                    .distinct()
+                    .forEach(epoch.putArray("retained_by")::add);
+        });
         state.replacements().stream()
                 .filter(replacement -> replacement.epoch().number() == promotion.getEpoch())
                 .forEach(replacement -> epoch.put("replaced_by", replacement.requestedBy()));

@@ -169,7 +169,8 @@ final class MemberProblems {
                             node,
                             ProblemCode.NOT_STREAMING,
                             LegacyText.NOT_STREAMING + cause.get().text())
-                    .withHint(Remedies.forStandby(node, status.state(), cause.get()));
+                    .withHint(Remedies.forStandby(node, status.state(), cause.get()))
+                    .preferring(Remedies.forCloneWithoutSpace(status));
         }
         return Finding.of(node, ProblemCode.NOT_STREAMING, describeState(status))
                 .withHint(remedyForState(status));

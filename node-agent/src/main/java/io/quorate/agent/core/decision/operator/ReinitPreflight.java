@@ -4,7 +4,10 @@ import static io.quorate.agent.core.decision.operator.ClusterConditions.when;
 
 import io.quorate.agent.core.decision.sync.SiteSelection;
 import io.quorate.agent.core.observation.ClusterView;
+import io.quorate.agent.core.observation.NodeState;
 import io.quorate.agent.core.observation.NodeStatus;
+import io.quorate.common.ProblemCode;
+import io.quorate.common.Remark;
 import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
@@ -33,7 +36,7 @@ public final class ReinitPreflight {
                                                             .state()
                                                             .established()
                                                             .isEmpty()
-                                                    && !isRewindRefused(server)),
+                                                    && !needsReinit(server)),
                             "no primary is known to have every write, so the data of " + server.node()
                                     + " may still be needed")));
 
@@ -64,12 +67,20 @@ public final class ReinitPreflight {
         return refusals.isEmpty() && !mayBeLastCopy ? COPIES.refusals(server) : refusals;
     }
 
-    /** Returns true for a standby without which a strict cluster might never establish its epoch. */
-    private static boolean isRewindRefused(TargetServer server) {
+    /**
+     * Returns true for a standby that refuses its rewind, or whose clone has failed, for example for lack of space for two
+     * copies. Without it, a strict cluster might never establish its epoch.
+     */
+    private static boolean needsReinit(TargetServer server) {
         return server.view()
                 .fresh(server.node())
-                .filter(NodeStatus::isRewindRefused)
+                .filter(status -> status.isRewindRefused() || isWaitingForClone(status))
                 .isPresent();
+    }
+
+    private static boolean isWaitingForClone(NodeStatus status) {
+        return status.state() != NodeState.STREAMING
+                && status.remarks().cause().map(Remark::code).equals(Optional.of(ProblemCode.CLONE_FAILED));
     }
 
     private static Optional<String> writes(TargetServer server) {
@@ -78,7 +89,7 @@ public final class ReinitPreflight {
         return when(
                 isStrict
                         && !server.view().state().isFollowing()
-                        && !isRewindRefused(server)
+                        && !needsReinit(server)
                         && new SiteSelection(
                                                 server.view().state(),
                                                 server.view().holder().orElse(server.node()))

@@ -1,6 +1,7 @@
 package io.quorate.agent.core.decision.operator;
 
 import io.quorate.agent.core.observation.NodeState;
+import io.quorate.agent.core.observation.NodeStatus;
 import io.quorate.common.Hint;
 import io.quorate.common.LegacyText;
 import io.quorate.common.ProblemCode;
@@ -21,14 +22,27 @@ public final class Remedies {
         Remedy(List<String> keywords, String text, String... commands) {
             this(keywords, Hint.of(text, commands));
         }
+
+        Optional<Hint> hintFor(NodeId node, String cause) {
+            return keywords.stream().anyMatch(cause.toLowerCase(Locale.ROOT)::contains)
+                    ? Optional.of(hint.forNode(node.name()))
+                    : Optional.empty();
+        }
     }
 
     private static final String RETRY_NOTE = "; the agent retries automatically";
 
+    private static final List<String> DISK_FULL = List.of(LegacyText.NO_SPACE_LEFT, "disk quota exceeded");
+
+    private static final Remedy NO_SPACE_FOR_TWO_COPIES = new Remedy(
+            DISK_FULL,
+            "free up space on that disk or enlarge it" + RETRY_NOTE + ". Otherwise 'clusterctl reinit NODE"
+                    + " --discard-old-data' deletes the old data first, including any rows that only this node has"
+                    + " after a forced failover",
+            "clusterctl reinit NODE --discard-old-data");
+
     private static final List<Remedy> KNOWN = List.of(
-            new Remedy(
-                    List.of(LegacyText.NO_SPACE_LEFT, "disk quota exceeded"),
-                    "free up space on that disk" + RETRY_NOTE),
+            new Remedy(DISK_FULL, "free up space on that disk" + RETRY_NOTE),
             new Remedy(
                     List.of(
                             "configuration parameter",
@@ -77,16 +91,23 @@ public final class Remedies {
         return known(node, cause.text()).orElseGet(() -> ProblemCode.REWIND_FAILED.hint(node.name()));
     }
 
+    /** Returns the advice for a node whose clone does not fit next to its data, or empty for any other node. */
+    static Optional<Hint> forCloneWithoutSpace(NodeStatus status) {
+        return status.remarks()
+                .cause()
+                .filter(cause -> cause.code() == ProblemCode.CLONE_FAILED
+                        && status.systemIdentifier().isPresent())
+                .flatMap(cause -> NO_SPACE_FOR_TWO_COPIES.hintFor(status.node(), cause.text()));
+    }
+
     /** Returns the advice for a failure, based on the message of PostgreSQL or of the operating system that it quotes. */
     public static Hint of(NodeId node, String cause) {
         return known(node, cause).orElseGet(() -> ProblemCode.OPERATION_FAILED.hint(node.name()));
     }
 
     private static Optional<Hint> known(NodeId node, String cause) {
-        String lowerCase = cause.toLowerCase(Locale.ROOT);
         return KNOWN.stream()
-                .filter(remedy -> remedy.keywords().stream().anyMatch(lowerCase::contains))
-                .map(remedy -> remedy.hint().forNode(node.name()))
+                .flatMap(remedy -> remedy.hintFor(node, cause).stream())
                 .findFirst();
     }
 }

@@ -15,12 +15,15 @@ import io.quorate.common.LegacyText;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.ProblemSeverity;
 import io.quorate.common.Remark;
+import io.quorate.consensus.model.ClusterSettings;
+import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.Lsn;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.PauseState;
 import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.WalPosition;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -86,6 +89,29 @@ final class ProblemOrderTest {
                         .text())
                 .contains("continues automatically")
                 .doesNotContain("reinit");
+    }
+
+    @Test
+    void a_clone_without_space_names_a_command_that_is_allowed_while_a_strict_cluster_waits_for_the_node() {
+        Remark full = ProblemCode.CLONE_FAILED.remark("cloning failed: pg_basebackup: No space left on device");
+        TestCluster cluster = healthy()
+                .without(C)
+                .policy(new ClusterSettings(
+                        Duration.ofSeconds(6),
+                        Duration.ofSeconds(1),
+                        Duration.ofSeconds(1),
+                        Durability.STRICT,
+                        1,
+                        1 << 20))
+                .notEstablished()
+                .reports(StatusBuilder.standby("node-b", "node-a")
+                        .state(NodeState.FENCED)
+                        .remarks(new Remarks(Optional.of(full), List.of(), List.of(), false)));
+
+        assertThat(find(cluster))
+                .flatExtracting(finding -> finding.hint().commands())
+                .contains("clusterctl reinit node-b --discard-old-data");
+        assertThat(ReinitPreflight.check(cluster.view(), TestCluster.B, false)).isEmpty();
     }
 
     @Test

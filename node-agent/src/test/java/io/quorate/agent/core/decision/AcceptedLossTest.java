@@ -1,0 +1,43 @@
+package io.quorate.agent.core.decision;
+
+import static io.quorate.consensus.model.ClusterStates.FORK;
+import static io.quorate.consensus.model.ClusterStates.NODE_B;
+import static io.quorate.consensus.model.ClusterStates.TIMELINE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.agent.core.decision.operator.TestCluster;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.ClusterStates;
+import io.quorate.consensus.model.Epoch;
+import io.quorate.consensus.model.Promotion;
+import io.quorate.consensus.model.Timeline;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class AcceptedLossTest {
+    @ParameterizedTest
+    @CsvSource({
+        "2, the lease of node-a expired, false",
+        "2, switchover from node-a to node-b, false",
+        "2, failover to node-b by anna, true",
+        "2, a reason of a later version, true",
+        "1000000002, the lease of node-a expired, true"
+    })
+    void a_forced_promotion_affects_earlier_timelines_until_the_cluster_is_demoted(
+            long number, String reason, boolean isForced) {
+        Epoch epoch = new Epoch(number);
+        Promotion promotion = new Promotion(epoch, 1, NODE_B, new Timeline(3), TIMELINE, FORK, reason, 0);
+        ClusterState state = ClusterStates.healthy()
+                .change()
+                .lastEpoch(epoch)
+                .history(List.of(promotion))
+                .build();
+
+        assertThat(AcceptedLoss.isForcedAfter(state, TIMELINE)).isEqualTo(isForced);
+        assertThat(AcceptedLoss.isForcedAfter(state, promotion.timeline())).isFalse();
+        assertThat(AcceptedLoss.isForcedAfter(
+                        TestCluster.following(state, ClusterStates.position("0/3000000")), TIMELINE))
+                .isFalse();
+    }
+}
