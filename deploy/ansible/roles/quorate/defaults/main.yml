@@ -7,6 +7,7 @@ quorate_witness: false
 quorate_init_options: []
 quorate_node_options: []
 quorate_member_options: []
+quorate_switchover_options: []
 quorate_backup_options: []
 quorate_cluster_file: ""
 quorate_timeout: 10min

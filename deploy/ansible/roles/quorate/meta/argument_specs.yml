@@ -37,6 +37,11 @@ argument_specs:
       quorate_member_options:
         description: Arguments of 'clusterctl member add', such as --site. They apply only when this host is added later.
         type: list
+      quorate_switchover_options:
+        description: >-
+          Arguments of 'clusterctl switchover', such as --accept-unlogged-loss and --accept-slot-loss.
+          Only an upgrade from a version before 0.2.1453 includes a switchover.
+        type: list
       quorate_backup_options:
         description: Arguments of 'clusterctl backup setup'. Add --accept-loss to replace your own archive_command. If the list is empty, the role does not manage backups.
         type: list

@@ -11,7 +11,7 @@
     - quorate_before.members | selectattr('role', 'eq', 'standby') | selectattr('voter') | list | length > 0
   block:
     - name: Switch over to an upgraded node
-      ansible.builtin.command: env HOME=/dev/null clusterctl switchover --yes
+      ansible.builtin.command: env HOME=/dev/null clusterctl switchover --yes {{ quorate_switchover_options | map('quote') | join(' ') }}
       changed_when: true
 
     - name: Wait for the former primary

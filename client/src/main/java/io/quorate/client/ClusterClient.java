@@ -71,6 +71,7 @@ import io.quorate.proto.v1.ScheduleServiceGrpc;
 import io.quorate.proto.v1.SettingsHistory;
 import io.quorate.proto.v1.SupportData;
 import io.quorate.proto.v1.SupportServiceGrpc;
+import io.quorate.proto.v1.SwitchoverLosses;
 import io.quorate.proto.v1.SwitchoverProgress;
 import io.quorate.proto.v1.SwitchoverRequest;
 import io.quorate.proto.v1.TakeRecoveryOrderReply;
@@ -471,6 +472,14 @@ public final class ClusterClient implements AutoCloseable {
     public Outcome<CheckNodeReply> check(ClusterStatus status, String node, Duration timeout) {
         return callMember(
                 status, node, ClusterServiceGrpc.getCheckNodeMethod(), CheckNodeRequest.getDefaultInstance(), timeout);
+    }
+
+    /** Returns what a switchover away from the given primary would lose. An agent of an earlier version reports nothing. */
+    public Outcome<SwitchoverLosses> switchoverLosses(ClusterStatus status, String primary, Duration timeout) {
+        CheckNodeRequest request =
+                CheckNodeRequest.newBuilder().setFindSwitchoverLosses(true).build();
+        return callMember(status, primary, ClusterServiceGrpc.getCheckNodeMethod(), request, timeout)
+                .map(CheckNodeReply::getSwitchoverLosses);
     }
 
     /**

@@ -7,6 +7,8 @@ import io.quorate.agent.api.grpc.ClusterService;
 import io.quorate.agent.api.grpc.DeclareDownService;
 import io.quorate.agent.api.grpc.FitnessRecheck;
 import io.quorate.agent.api.grpc.JoinProvisioner;
+import io.quorate.agent.api.grpc.LossCheck;
+import io.quorate.agent.api.grpc.NodeChecks;
 import io.quorate.agent.api.grpc.QueryForwarder;
 import io.quorate.agent.api.grpc.RecoveryCalls;
 import io.quorate.agent.api.grpc.RetainedService;
@@ -241,8 +243,7 @@ public final class Agent implements AutoCloseable {
         operations.subscribe(loop::wake);
         JoinProvisioner joins = joinProvisioner(bootstrap);
         enableReload(configWatch, clients, joins, loop);
-        CheckCalls checks = new CheckCalls(config, log, local.watched());
-        var recheck = new FitnessRecheck(self, views::now, channels::channel, health.map(each -> each::recheckFitness));
+        NodeChecks checks = nodeChecks(log, views, channels);
         ClusterService cluster = opened(new ClusterService(
                 identity(),
                 board,
@@ -251,7 +252,6 @@ public final class Agent implements AutoCloseable {
                 operations,
                 recoveryCalls(bootstrap, log, loop),
                 checks,
-                recheck,
                 loop::submit,
                 dataReplacement(log, board, router, operations, loop),
                 restoreWithoutPrimary(log, views, router, operations, loop),
@@ -263,14 +263,15 @@ public final class Agent implements AutoCloseable {
         var images = opened(StandbyImageService.start(scheduler, log, board, channels, local.standbyUpgrade()));
         var rewinds = opened(new RewindSourceService(scheduler, local.adapter(), channels));
         var schedule = ScheduleService.start(
-                scheduler, self, log, views, router, journal, checks, recheck, channels, cluster::restartScheduled);
+                scheduler, self, log, views, router, journal, checks, channels, cluster::restartScheduled);
         BindableService access = startAccessService(log, router, journal, channels);
         AgentRestarts restarts = new AgentRestarts(channels, loop::extendLeaseForPeer);
         announceRestart = () -> announce(restarts, exchange, log);
         var down = declareDownService(local.context(), views, new OperatorCommands(log, journal), channels);
         bootstrap.stopBootstrapServer();
         var retained = opened(new RetainedService(local.context(), views, operations));
-        var roles = opened(new StandbyClusterService(self, local.context(), log, views::now, router, journal));
+        var roles = opened(new StandbyClusterService(
+                self, local.context(), log, views::now, router, journal, checks.losses()::ofPrimary));
         var support = new SupportService(source, views, new OperatorCommands(log, journal));
         var pools = clients.service();
         openApi(
@@ -281,6 +282,14 @@ public final class Agent implements AutoCloseable {
         startMonitors(monitor, switchovers);
         registry = Optional.of(opened(operations));
         begin(loop, exchange);
+    }
+
+    private NodeChecks nodeChecks(RatisClusterLog log, ClusterViews views, PeerChannels channels) {
+        NodeId self = config.node();
+        return new NodeChecks(
+                new CheckCalls(config, log, local.watched()),
+                new FitnessRecheck(self, views::now, channels::channel, health.map(each -> each::recheckFitness)),
+                new LossCheck(self, views::now, channels::channel, health.map(each -> each.losses()::find)));
     }
 
     private JoinProvisioner joinProvisioner(BootstrapResult.Proceed bootstrap) {
@@ -423,7 +432,7 @@ public final class Agent implements AutoCloseable {
         local.settings().ifPresent(server -> {
             var slots = new SlotReconciler(config.node(), log, board, journal, server);
             scheduler.start(TaskRunner.of(Task.SLOTS, slots::poll));
-            slotCheck = slots::riskOfStop;
+            slotCheck = slots;
         });
         local.upkeep().ifPresent(server -> {
             new ServerReconciler(config.node(), log, board, journal, server).start(scheduler);

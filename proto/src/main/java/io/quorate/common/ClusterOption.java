@@ -19,6 +19,9 @@ public enum ClusterOption {
     /** Leaves {@code synchronous_commit = off} on subscriptions. */
     ALLOW_ASYNC_SUBSCRIPTIONS("subscriptions.allow_async_commit"),
 
+    /** Lets planned changes of the primary empty the unlogged tables. */
+    UNLOGGED_TABLES_EXPENDABLE("unlogged_tables.expendable"),
+
     /** Accepts rules in a standby cluster that admit more clients than those of its source. */
     ALLOW_WIDER_ACCESS("standby.allow_wider_access");
 

@@ -4,9 +4,9 @@ import io.quorate.client.ClusterClient;
 import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.FormatWait;
 import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.LossOptions;
 import io.quorate.client.invocation.NodeNameConverter;
 import io.quorate.client.invocation.Requester;
-import io.quorate.client.invocation.SlotLossOption;
 import io.quorate.client.schedule.AtOption;
 import io.quorate.proto.v1.ScheduledTask;
 import io.quorate.proto.v1.SwitchoverRequest;
@@ -25,7 +25,8 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         description = {
             "Make another node the primary.",
-            "No commit to a logged table is lost, but unlogged tables are emptied, and the sessions on the old primary end.",
+            "No commit is lost, but the sessions on the old primary end.",
+            "The command is refused while an unlogged table has rows or a logical replication slot is unprotected, unless an option accepts that loss.",
             "If a step fails before the old primary has released its lease, it remains the primary."
         },
         footer = {
@@ -56,7 +57,7 @@ public final class SwitchoverCommand implements Callable<Integer> {
     private boolean acceptsUnfit;
 
     @Mixin
-    private final SlotLossOption slotLoss = new SlotLossOption();
+    private final LossOptions losses = new LossOptions();
 
     @Mixin
     private final AtOption at = new AtOption();
@@ -80,7 +81,7 @@ public final class SwitchoverCommand implements Callable<Integer> {
                     spec.commandLine(), "--accept-unfit requires --to, and cannot be combined with --at");
         }
         if (at.isGiven()) {
-            slotLoss.rejectForSchedule(spec.commandLine());
+            losses.rejectForSchedule(spec.commandLine());
             ScheduledTask task = ScheduledTask.newBuilder()
                     .setKind(ScheduledTask.Kind.KIND_SWITCHOVER)
                     .setNode(target)
@@ -91,7 +92,8 @@ public final class SwitchoverCommand implements Callable<Integer> {
                 .setTo(target)
                 .setToSite(site == null ? "" : site)
                 .setDryRun(steps.isDryRun())
-                .setAcceptSlotLoss(slotLoss.isGiven())
+                .setAcceptSlotLoss(losses.acceptsSlotLoss())
+                .setAcceptUnloggedLoss(losses.acceptsUnloggedLoss())
                 .setAcceptUnfit(acceptsUnfit)
                 .setRequestedBy(Requester.name())
                 .build();
@@ -112,6 +114,6 @@ public final class SwitchoverCommand implements Callable<Integer> {
     private String question(String cluster, String primary) {
         return "Switch over cluster " + cluster + " from " + primary + " to "
                 + (target.isEmpty() ? "its best standby" : target) + (site == null ? "" : " in site " + site)
-                + "? Sessions end, and unlogged tables are emptied.";
+                + "? Sessions end" + (losses.acceptsUnloggedLoss() ? ", and unlogged tables are emptied." : ".");
     }
 }

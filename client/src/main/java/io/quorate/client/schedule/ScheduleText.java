@@ -25,9 +25,9 @@ record ScheduleText(LongFunction<String> clock) {
                 && entry.getTask().getKind() != ScheduledTask.Kind.KIND_SWITCHOVER
                 && entry.getTask().getKind() != ScheduledTask.Kind.KIND_RESTART_STANDBYS;
         return (canSwitchOver
-                        ? "a primary is restarted with a switchover, which empties unlogged tables; use --in-place to keep them\n"
+                        ? "a primary is restarted with a switchover, unless that would lose unlogged tables or a logical slot\n"
                         : entry.getTask().getKind() == ScheduledTask.Kind.KIND_SWITCHOVER
-                                ? "a switchover ends the sessions and empties unlogged tables\n"
+                                ? "a switchover ends the sessions\n"
                                 : "")
                 + "Schedule the " + summary(entry) + " in cluster " + cluster + "?";
     }

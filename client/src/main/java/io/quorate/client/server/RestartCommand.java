@@ -7,8 +7,8 @@ import io.quorate.client.invocation.Confirmation;
 import io.quorate.client.invocation.ConfirmationOptions;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.LossOptions;
 import io.quorate.client.invocation.NodeNameConverter;
-import io.quorate.client.invocation.SlotLossOption;
 import io.quorate.client.model.DataNodes;
 import io.quorate.client.schedule.AtOption;
 import io.quorate.common.status.PendingSettings;
@@ -17,6 +17,7 @@ import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.ScheduledTask;
 import io.quorate.proto.v1.ScheduledTask.Kind;
+import io.quorate.proto.v1.SwitchoverLosses;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -39,7 +40,7 @@ import picocli.CommandLine.Spec;
             "Restart PostgreSQL on one node, or on all nodes in turn. Standbys go first, each after the previous one is streaming again.",
             "The primary goes last, with a switchover to a standby. The command stops if a node does not come back.",
             "If max_connections or a similar parameter was lowered, the primary is restarted first, without a switchover.",
-            "It is also restarted without a switchover if every standby is unfit."
+            "It is also restarted without a switchover if every standby is unfit, an unlogged table exists, or a logical replication slot is unprotected."
         },
         footer = {"  clusterctl restart n2", "  clusterctl restart --pending", "  clusterctl restart --pending --at +8h"
         })
@@ -80,7 +81,7 @@ public final class RestartCommand implements Callable<Integer> {
     private boolean mayWritesWait;
 
     @Mixin
-    private final SlotLossOption slotLoss = new SlotLossOption();
+    private final LossOptions losses = new LossOptions();
 
     @Mixin
     private final AtOption at = new AtOption();
@@ -107,7 +108,7 @@ public final class RestartCommand implements Callable<Integer> {
                     "invalid value \"" + role + "\" for --role: expected one of " + String.join(", ", Roles.ALL));
         }
         if (at.isGiven()) {
-            slotLoss.rejectForSchedule(spec.commandLine());
+            losses.rejectForSchedule(spec.commandLine());
             return at.schedule(invocation, spec.commandLine(), steps, scheduledTask());
         }
         boolean mustAsk = Confirmation.isNeeded(invocation, spec.commandLine(), steps);
@@ -144,9 +145,8 @@ public final class RestartCommand implements Callable<Integer> {
         }
         PendingSettings pending = RollingRestart.pending(client, status);
         return invocation.report(chosen(status, pending), isChosen -> {
-            RollingRestartPlan plan = RollingRestartPlan.of(status, isChosen, isInPlace, pending);
-            RollingRestart roll =
-                    new RollingRestart(invocation, client, status, plan, mayWritesWait, slotLoss.isGiven());
+            RollingRestartPlan plan = plan(client, status, isChosen, pending);
+            RollingRestart roll = new RollingRestart(invocation, client, status, plan, mayWritesWait, losses);
             ExitCode possible = roll.check();
             if (possible != ExitCode.OK || steps.isDryRun()) {
                 return possible == ExitCode.OK ? printPlan(plan, roll.text()) : possible;
@@ -156,6 +156,31 @@ public final class RestartCommand implements Callable<Integer> {
                     && !Confirmation.isGiven(invocation, roll.text().question(status.getCluster()));
             return isRefused ? ExitCode.REFUSED : roll.run();
         });
+    }
+
+    /** Plans a restart in place if a switchover would lose data. If the primary does not answer, the switchover checks that itself. */
+    private RollingRestartPlan plan(
+            ClusterClient client, ClusterStatus status, Predicate<String> isChosen, PendingSettings pending) {
+        RollingRestartPlan usual = RollingRestartPlan.of(status, isChosen, isInPlace, pending);
+        Optional<String> loss = usual.primary()
+                .filter(_ -> !usual.isInPlace())
+                .flatMap(primary -> client.switchoverLosses(status, primary, STATUS_TIMEOUT)
+                                instanceof Outcome.Done<SwitchoverLosses> done
+                        ? unacceptedLoss(done.value())
+                        : Optional.empty());
+        loss.ifPresent(
+                what -> invocation.progress("the primary is restarted in place, because a switchover would " + what));
+        return loss.isPresent() ? RollingRestartPlan.of(status, isChosen, true, pending) : usual;
+    }
+
+    private Optional<String> unacceptedLoss(SwitchoverLosses found) {
+        if (found.getHasUnloggedTables() && !losses.acceptsUnloggedLoss()) {
+            return Optional.of("empty the unlogged tables");
+        }
+        return found.getUnprotectedSlotsCount() == 0 || losses.acceptsSlotLoss()
+                ? Optional.empty()
+                : Optional.of(
+                        "lose these unprotected logical slots: " + String.join(", ", found.getUnprotectedSlotsList()));
     }
 
     private ExitCode printPlan(RollingRestartPlan plan, RestartText text) {

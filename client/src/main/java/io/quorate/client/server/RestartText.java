@@ -42,7 +42,7 @@ public final class RestartText {
         }
         return plan.isInPlace()
                 ? primary + " starts a new timeline and empties its unlogged tables\n"
-                : "the switchover starts a new timeline and empties unlogged tables; use --in-place to keep them\n";
+                : "the switchover starts a new timeline; use --in-place to keep the primary on " + primary + "\n";
     }
 
     /** Returns the end of the progress line for a primary that was restarted in place. */

@@ -4,6 +4,7 @@ import io.quorate.client.ClusterClient;
 import io.quorate.client.Outcome;
 import io.quorate.client.invocation.ExitCode;
 import io.quorate.client.invocation.Invocation;
+import io.quorate.client.invocation.LossOptions;
 import io.quorate.client.invocation.ProgressWait;
 import io.quorate.client.invocation.Requester;
 import io.quorate.client.invocation.Timeouts;
@@ -45,7 +46,7 @@ public final class RollingRestart {
     private final ClusterStatus status;
     private final RollingRestartPlan plan;
     private final boolean mayWritesWait;
-    private final boolean acceptsSlotLoss;
+    private final LossOptions losses;
     private final Timeouts clock = Timeouts.of(TIMEOUT);
 
     /** The primary's latest answer: a forecast after a check, and the result after its restart. */
@@ -62,8 +63,8 @@ public final class RollingRestart {
             ClusterStatus status,
             RollingRestartPlan plan,
             boolean mayWritesWait,
-            boolean acceptsSlotLoss) {
-        this.acceptsSlotLoss = acceptsSlotLoss;
+            LossOptions losses) {
+        this.losses = losses;
         this.invocation = invocation;
         this.client = client;
         this.status = status;
@@ -93,7 +94,7 @@ public final class RollingRestart {
     public static Outcome<String> restartStandby(
             Invocation invocation, ClusterClient client, ClusterStatus status, String node, boolean mayWritesWait) {
         RollingRestartPlan plan = RollingRestartPlan.of(status, node::equals, false, new PendingSettings(Map.of()));
-        RollingRestart roll = new RollingRestart(invocation, client, status, plan, mayWritesWait, false);
+        RollingRestart roll = new RollingRestart(invocation, client, status, plan, mayWritesWait, new LossOptions());
         try (RestartAnnouncement announcement = RestartAnnouncement.of(invocation, status, plan.nodes())) {
             return announcement
                     .unlessRefused(DONE)
@@ -299,8 +300,7 @@ public final class RollingRestart {
         }
         printProgress(
                 "restarted",
-                node + " is streaming again, and " + last.getPrimary()
-                        + " is the primary on a new timeline; unlogged tables are empty");
+                node + " is streaming again, and " + last.getPrimary() + " is the primary on a new timeline");
         return new Outcome.Done<>(DONE);
     }
 
@@ -315,7 +315,8 @@ public final class RollingRestart {
 
     private SwitchoverRequest switchover(boolean isDryRun) {
         return SwitchoverRequest.newBuilder()
-                .setAcceptSlotLoss(acceptsSlotLoss)
+                .setAcceptSlotLoss(losses.acceptsSlotLoss())
+                .setAcceptUnloggedLoss(losses.acceptsUnloggedLoss())
                 .setDryRun(isDryRun)
                 .setRequestedBy(Requester.name())
                 .build();

@@ -64,6 +64,11 @@ final class DemoteCommand implements Callable<Integer> {
             description = "Drop the logical replication slots, which do not move to the source.")
     private boolean acceptsSlotLoss;
 
+    @Option(
+            names = "--accept-unlogged-loss",
+            description = "Delete the rows of unlogged tables, which the source does not have.")
+    private boolean acceptsUnloggedLoss;
+
     @Mixin
     private final ConfirmationOptions steps = new ConfirmationOptions();
 
@@ -92,6 +97,7 @@ final class DemoteCommand implements Callable<Integer> {
                 .setStanza(stanza)
                 .setRepository(repository)
                 .setAcceptSlotLoss(acceptsSlotLoss)
+                .setAcceptUnloggedLoss(acceptsUnloggedLoss)
                 .setConfirmedPlan(confirmedPlan)
                 .build();
         return invocation.report(

@@ -60,6 +60,12 @@ final class PromoteCommand implements Callable<Integer> {
     private boolean ignoresUnknownRole;
 
     @Option(
+            names = "--accept-unlogged-loss",
+            description =
+                    "Continue although the source's unlogged tables may have rows, which this cluster does not have.")
+    private boolean acceptsUnloggedLoss;
+
+    @Option(
             names = "--to",
             paramLabel = "NODE",
             converter = NodeNameConverter.class,
@@ -112,8 +118,21 @@ final class PromoteCommand implements Callable<Integer> {
                 .setDryRun(isDryRun)
                 .setSourceIsOff(isSourceOff)
                 .setIgnoreUnknownRole(ignoresUnknownRole)
+                .setAcceptUnloggedLoss(acceptsUnloggedLoss)
                 .setTo(to)
                 .build();
+        // The source deletes its unlogged rows when it is demoted, so the refusal must come before the wait.
+        if (wait != null
+                && !acceptsUnloggedLoss
+                && runner.send(
+                                agent -> agent.promote(
+                                        request.toBuilder().setDryRun(true).build()),
+                                RoleChangeRunner.PATIENCE,
+                                Set.of())
+                        instanceof Outcome.Done<StandbyClusterReply> outlook
+                && outlook.value().getNeedsAcceptUnloggedLoss()) {
+            return runner.unchanged(outlook.value(), "");
+        }
         // A confirmation must not wait out a running primary, because a network failure would then promote the cluster.
         Set<Verdict> retried = wait == null || isSourceOff
                 ? Set.of(Verdict.VERDICT_NOT_YET)

@@ -117,9 +117,7 @@ class StepCommandsTest {
 
         ClusterctlRunner.Result result = typed().atTerminal("y\n").run("switchover", "--to", "n2");
 
-        assertThat(result.err())
-                .startsWith(
-                        "Switch over cluster demo from n1 to n2? Sessions end, and unlogged tables are emptied. [y/N] ");
+        assertThat(result.err()).startsWith("Switch over cluster demo from n1 to n2? Sessions end. [y/N] ");
         assertThat(result.status()).isEqualTo(ExitCode.OK.number());
     }
 

@@ -30,6 +30,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class RestartCommandTest {
     private static final PendingRestart SETTING =
@@ -130,6 +132,31 @@ class RestartCommandTest {
         assertThat(restarts(n2)).isEqualTo(1);
         assertThat(restarts(n3)).isEqualTo(1);
         assertThat(restarts(n1)).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "true, --accept-unlogged-loss, --accept-slot-loss, empty the unlogged tables",
+        "false, --accept-slot-loss, --accept-unlogged-loss, lose these unprotected logical slots: changes"
+    })
+    void the_primary_is_restarted_in_place_unless_the_loss_of_a_switchover_is_accepted(
+            boolean hasTable, String option, String otherOption, String loss) {
+        CheckNodeReply.Builder reply = NodeAnswers.reply("n1");
+        reply.getSwitchoverLossesBuilder()
+                .setHasUnloggedTables(hasTable)
+                .addAllUnprotectedSlots(hasTable ? List.of() : List.of("changes"));
+        n1.service().check(with(reply.build()));
+
+        assertThat(run("restart", "--yes", otherOption).err()).contains("in place, because a switchover would " + loss);
+        assertThat(restarts(n1)).isEqualTo(1);
+        assertThat(n1.service().commands()).noneMatch(SwitchoverRequest.class::isInstance);
+
+        assertThat(run("restart", "--yes", option).err()).contains("n2 is the primary");
+        assertThat(n1.service().commands())
+                .anyMatch(command -> command instanceof SwitchoverRequest request
+                        && request.getAcceptUnloggedLoss() == hasTable
+                        && request.getAcceptSlotLoss() != hasTable);
+        assertThat(run("restart", "--yes", option, "--at", "+1h").err()).contains(option + " and --at");
     }
 
     @Test

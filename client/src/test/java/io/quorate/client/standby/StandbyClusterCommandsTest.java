@@ -33,6 +33,8 @@ class StandbyClusterCommandsTest {
     private final FakeAgent agent = new FakeAgent(new RoleChanges());
     private final ClusterctlRunner clusterctl = new ClusterctlRunner().endpoints(agent.endpoint());
 
+    private volatile boolean hasUnloggedRows;
+
     @BeforeEach
     void follow() {
         report(Statuses.following());
@@ -121,6 +123,19 @@ class StandbyClusterCommandsTest {
     }
 
     @Test
+    void a_promotion_that_would_lose_unlogged_rows_does_not_wait_for_the_demotion_of_the_source() {
+        hasUnloggedRows = true;
+
+        Result refused = run("standby-cluster promote --wait 1h");
+        assertThat(refused.status()).isOne();
+        assertThat(refused.err()).contains("refused: unlogged rows");
+
+        assertThat(run("standby-cluster promote --wait 1h --source-is-off --accept-unlogged-loss")
+                        .out())
+                .contains("n1 is the primary");
+    }
+
+    @Test
     void a_demotion_needs_a_confirmation() {
         report(Statuses.healthy().setFormatVersion(FormatWait.STANDBY_CLUSTER_FORMAT));
         String demote = "standby-cluster demote --source host=db1";
@@ -176,6 +191,15 @@ class StandbyClusterCommandsTest {
     private final class RoleChanges extends StandbyClusterServiceImplBase {
         @Override
         public void promote(PromoteClusterRequest request, StreamObserver<StandbyClusterReply> reply) {
+            if (hasUnloggedRows && !request.getAcceptUnloggedLoss()) {
+                reply.onNext(StandbyClusterReply.newBuilder()
+                        .setVerdict(Verdict.VERDICT_REFUSED)
+                        .setNeedsAcceptUnloggedLoss(request.getDryRun())
+                        .setReason("unlogged rows")
+                        .build());
+                reply.onCompleted();
+                return;
+            }
             if (request.getSourceIsOff() && !request.getDryRun()) {
                 changes.add("promote");
                 report(Statuses.healthy());

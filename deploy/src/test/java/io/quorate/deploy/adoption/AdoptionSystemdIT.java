@@ -59,7 +59,7 @@ class AdoptionSystemdIT {
             setUpBackups(hosts);
             restartInPlace(hosts, workload);
 
-            hosts.succeed(HOST, "clusterctl switchover --to n2 --yes; " + HEALTHY);
+            hosts.succeed(HOST, "clusterctl switchover --to n2 --yes --accept-unlogged-loss; " + HEALTHY);
             workload.assertClientsRead("adopted");
             rebootAndLosePower(hosts, workload);
             if (workload.sql(HOST, "SELECT pg_is_in_recovery()").equals("t")) {

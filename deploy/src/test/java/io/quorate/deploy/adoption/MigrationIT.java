@@ -187,6 +187,7 @@ class MigrationIT {
                 CREATE DATABASE "a/b c";
                 \\c "a/b c"
                 CREATE UNLOGGED TABLE carts ();
+                INSERT INTO carts DEFAULT VALUES;
                 CREATE COLLATION old FROM "C";
                 UPDATE pg_collation SET collcollate = 'xx_XX', collversion = '2.17' WHERE collname = 'old';
                 """);

@@ -66,7 +66,7 @@ class FailingLoginsIT {
         // The agent does not act again within 10 minutes, so this is left to the operator.
         removeSharedMemory(second);
         assertCritical(second, ProblemCode.SHARED_MEMORY_LOST, "RemoveIPC");
-        cluster.succeed("clusterctl", "switchover", "--yes");
+        cluster.succeed("clusterctl", "switchover", "--yes", "--accept-unlogged-loss");
         awaitWrite("a switchover", PROMISED);
         cluster.awaitHealthy(TIMEOUT);
     }

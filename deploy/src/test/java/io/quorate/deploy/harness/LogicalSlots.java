@@ -3,6 +3,7 @@ package io.quorate.deploy.harness;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** The logical replication slots of a cluster, as {@code clusterctl} reports them. */
 public record LogicalSlots(LocalCluster cluster) {
@@ -40,10 +41,13 @@ public record LogicalSlots(LocalCluster cluster) {
     }
 
     /** Runs switchovers without a break, so that only the command itself can wait for the copies of the slots. */
-    public void switchOver(int count) {
+    public void switchOver(int count, String... options) {
         for (int number = 1; number <= count; number++) {
             long start = System.nanoTime();
-            cluster.succeed("clusterctl", "switchover", "--yes");
+            cluster.succeed(
+                    "clusterctl",
+                    Stream.concat(Stream.of("switchover", "--yes"), Stream.of(options))
+                            .toArray(String[]::new));
             System.out.printf(
                     "switchover %d of %d: %d ms%n",
                     number, count, Duration.ofNanos(System.nanoTime() - start).toMillis());

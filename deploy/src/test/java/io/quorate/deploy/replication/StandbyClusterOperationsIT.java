@@ -92,7 +92,10 @@ class StandbyClusterOperationsIT {
                 "the slot is recorded",
                 Incident.STREAMS,
                 () -> Files.exists(east.state("n1").resolve("postgres/seen_slots.txt")));
-        succeed(source, demote + east.addresses() + " --accept-slot-loss");
+        sql("n1", "CREATE UNLOGGED TABLE cache AS SELECT 1 AS id");
+        assertThat(source.run(demote + east.addresses() + " --accept-slot-loss").output())
+                .contains("public.cache", "--accept-unlogged-loss");
+        succeed(source, demote + east.addresses() + " --accept-slot-loss --accept-unlogged-loss");
         succeed(east, "standby-cluster promote");
 
         assertThat(sql("n2", slots)).isEqualTo("physical");

@@ -69,16 +69,17 @@ class SubscriberIT {
             cluster.succeed("clusterctl", "slot", "protect", "orders_sub", "--yes");
             assertThat(slots.namesIn("protected")).containsExactly("orders_sub");
 
-            assertThat(cluster.succeed("clusterctl", "switchover", "--yes").output())
+            assertThat(cluster.succeed("clusterctl", "switchover", "--yes", "--accept-slot-loss")
+                            .output())
                     .contains("forgotten");
             assertForgottenIsLost(cluster);
 
             String start = cluster.queryPrimary("SELECT pg_current_wal_lsn()");
             int switchovers = LogicalSlots.SWITCHOVERS;
-            slots.switchOver(switchovers);
+            slots.switchOver(switchovers, "--accept-slot-loss");
             // The first primary still has the unprotected slot, and the command chooses its targets freely.
             if (cluster.queryPrimary("SHOW port").equals(firstPort)) {
-                slots.switchOver(1);
+                slots.switchOver(1, "--accept-slot-loss");
                 switchovers++;
             }
 

@@ -17,14 +17,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Waits before the stop of a primary until the next primary has usable copies of the protected replication slots. The
- * command makes this request first, so that nothing has been stopped if it then refuses to continue.
+ * Waits before the stop of a primary until the next primary has usable copies of the protected replication slots, and asks
+ * what else the stop would lose. The command makes these requests first, so that nothing has been stopped if it then refuses
+ * to continue.
  */
 public final class SlotWait {
     private static final Logger LOG = LoggerFactory.getLogger(SlotWait.class);
 
     /** The start of the request line, which a number of seconds follows. */
     static final String REQUEST = "slots ";
+
+    /** The start of the request for the losses that no wait prevents, which is followed by whether unlogged rows may be lost. */
+    static final String LOSSES = "losses ";
 
     private static final Duration POLL = Duration.ofMillis(200);
 
@@ -47,6 +51,25 @@ public final class SlotWait {
     @FunctionalInterface
     public interface Check {
         Risk run() throws IOException;
+
+        /** Returns a refusal for the rows of unlogged tables and for each unprotected slot, if the stop would lose them. */
+        default List<String> refusals(boolean acceptsUnloggedLoss) {
+            return List.of();
+        }
+    }
+
+    /** Asks the local agent for the {@link Check#refusals}. Without an agent there are none, because no switchover follows. */
+    public static Optional<String> requestLosses(Path stateDirectory, boolean acceptsUnloggedLoss) {
+        try {
+            return exchange(stateDirectory, LOSSES + acceptsUnloggedLoss, MARGIN, _ -> {});
+        } catch (SocketTimeoutException silent) {
+            return Optional.of(
+                    "the agent did not report in time whether unlogged rows or replication slots would be lost"
+                            + " (try again, or add --accept-unlogged-loss and --accept-slot-loss)");
+        } catch (IOException noAgent) {
+            LOG.atDebug().setCause(noAgent).log("could not ask an agent what the stop would lose");
+            return Optional.empty();
+        }
     }
 
     /**
@@ -62,19 +85,8 @@ public final class SlotWait {
 
     static Optional<String> request(
             Path stateDirectory, Duration limit, Duration margin, boolean hasSlots, Consumer<String> progress) {
-        UnixDomainSocketAddress address = UnixDomainSocketAddress.of(StopListener.socketPath(stateDirectory));
-        try (TimedLines agent = new TimedLines(SocketChannel.open(address))) {
-            agent.write(REQUEST + limit.toSeconds());
-            Optional<String> line = agent.next(margin);
-            while (line.filter(text -> text.startsWith(NodeStopRequest.PROGRESS))
-                    .isPresent()) {
-                progress.accept(line.get().substring(NodeStopRequest.PROGRESS.length()));
-                line = agent.next(margin);
-            }
-            if (line.isEmpty()) {
-                throw new EOFException("the agent closed the connection");
-            }
-            return line.filter(text -> text.startsWith(REQUEST)).map(text -> text.substring(REQUEST.length()));
+        try {
+            return exchange(stateDirectory, REQUEST + limit.toSeconds(), margin, progress);
         } catch (SocketTimeoutException silent) {
             return hasSlots
                     ? Optional.of("the agent did not report in time whether the replication slots have usable copies")
@@ -87,6 +99,34 @@ public final class SlotWait {
             LOG.atDebug().setCause(noAgent).log("could not ask an agent about the replication slots");
             return Optional.empty();
         }
+    }
+
+    private static Optional<String> exchange(
+            Path stateDirectory, String request, Duration margin, Consumer<String> progress) throws IOException {
+        UnixDomainSocketAddress address = UnixDomainSocketAddress.of(StopListener.socketPath(stateDirectory));
+        try (TimedLines agent = new TimedLines(SocketChannel.open(address))) {
+            agent.write(request);
+            Optional<String> line = agent.next(margin);
+            while (line.filter(text -> text.startsWith(NodeStopRequest.PROGRESS))
+                    .isPresent()) {
+                progress.accept(line.get().substring(NodeStopRequest.PROGRESS.length()));
+                line = agent.next(margin);
+            }
+            if (line.isEmpty()) {
+                throw new EOFException("the agent closed the connection");
+            }
+            return line.filter(text -> text.startsWith(REQUEST)).map(text -> text.substring(REQUEST.length()));
+        }
+    }
+
+    /** Serves one request for the losses, and closes the connection. */
+    static void serveLosses(TimedLines caller, boolean acceptsUnloggedLoss, Check check) {
+        serve(
+                caller,
+                Duration.ZERO,
+                () -> new Risk(
+                        check.refusals(acceptsUnloggedLoss).stream().reduce((first, second) -> first + "; " + second),
+                        List.of()));
     }
 
     /** Serves one request, and closes the connection. Progress is repeated every few seconds. */

@@ -122,10 +122,17 @@ public final class StopListener implements AutoCloseable {
             }
             return;
         }
+        SlotWait.Check check = order.isEmpty() ? slots : () -> SlotWait.Risk.NONE;
+        if (request.filter(line -> line.matches(SlotWait.LOSSES + "(true|false)"))
+                .isPresent()) {
+            boolean accepts = Boolean.parseBoolean(request.get().substring(SlotWait.LOSSES.length()));
+            DaemonThreads.create("slot-wait", () -> SlotWait.serveLosses(lines, accepts, check))
+                    .start();
+            return;
+        }
         if (request.filter(line -> line.matches(SlotWait.REQUEST + "[0-9]{1,3}"))
                 .isPresent()) {
             Duration wait = Duration.ofSeconds(Long.parseLong(request.get().substring(SlotWait.REQUEST.length())));
-            SlotWait.Check check = order.isEmpty() ? slots : () -> SlotWait.Risk.NONE;
             DaemonThreads.create("slot-wait", () -> SlotWait.serve(lines, wait, check))
                     .start();
             return;

@@ -215,6 +215,27 @@ class StopListenerTest {
     }
 
     @Test
+    void the_losses_of_a_stop_are_reported_without_stopping_the_node() throws IOException {
+        listener.checkSlotsWith(new SlotWait.Check() {
+            @Override
+            public SlotWait.Risk run() {
+                return SlotWait.Risk.NONE;
+            }
+
+            @Override
+            public List<String> refusals(boolean acceptsUnloggedLoss) {
+                return acceptsUnloggedLoss ? List.of() : List.of("cache has rows", "so has queue");
+            }
+        });
+
+        assertThat(SlotWait.requestLosses(state, false)).contains("cache has rows; so has queue");
+        assertThat(SlotWait.requestLosses(state, true)).isEmpty();
+        assertThat(requests).isEmpty();
+        listener.close();
+        assertThat(SlotWait.requestLosses(state, false)).as("without an agent").isEmpty();
+    }
+
+    @Test
     void a_wait_for_slots_returns_the_obstacle_that_remains() throws IOException {
         listener.checkSlotsWith(() -> new SlotWait.Risk(Optional.of("no copy"), List.of()));
         assertThat(SlotWait.request(state, Duration.ZERO, true, messages::add)).contains("no copy");

@@ -116,6 +116,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
     private final RecoveryCalls recoveryCalls;
     private final CheckCalls checkCalls;
     private final FitnessRecheck recheck;
+    private final LossCheck losses;
     private final MemberCalls memberCalls;
     private final DetachCalls detachCalls;
     private final PauseCalls pauseCalls;
@@ -142,8 +143,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
             OperatorCommands commands,
             RunningOperations operations,
             RecoveryCalls recoveryCalls,
-            CheckCalls checkCalls,
-            FitnessRecheck recheck,
+            NodeChecks checks,
             ServerOrders orders,
             Optional<DataReplacement> upgrade,
             Optional<RestoreWithoutPrimary> restore,
@@ -158,8 +158,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
                 commands,
                 operations,
                 recoveryCalls,
-                checkCalls,
-                recheck,
+                checks,
                 orders,
                 upgrade,
                 restore,
@@ -177,8 +176,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
             OperatorCommands commands,
             RunningOperations operations,
             RecoveryCalls recoveryCalls,
-            CheckCalls checkCalls,
-            FitnessRecheck recheck,
+            NodeChecks checks,
             ServerOrders orders,
             Optional<DataReplacement> upgrade,
             Optional<RestoreWithoutPrimary> restore,
@@ -192,10 +190,12 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         this.views = views;
         this.commands = commands;
         this.operations = operations;
-        this.switchoverCalls = new SwitchoverCalls(views, commands, recheck, nanoTime, timing);
+        this.switchoverCalls =
+                new SwitchoverCalls(views, commands, checks.fitness(), checks.losses(), nanoTime, timing);
         this.recoveryCalls = recoveryCalls;
-        this.checkCalls = checkCalls;
-        this.recheck = recheck;
+        this.checkCalls = checks.calls();
+        this.recheck = checks.fitness();
+        this.losses = checks.losses();
         this.memberCalls = new MemberCalls(identity, views, commands, joinProvisioner);
         this.pauseCalls = new PauseCalls(views, commands);
         this.detachCalls = new DetachCalls(views, commands);
@@ -421,6 +421,10 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
 
     @Override
     public void checkNode(CheckNodeRequest request, StreamObserver<CheckNodeReply> reply) {
+        if (request.getFindSwitchoverLosses()) {
+            GrpcResponses.send(reply, "CheckNode", losses.ofThisNode());
+            return;
+        }
         GrpcResponses.send(
                 reply,
                 "CheckNode",

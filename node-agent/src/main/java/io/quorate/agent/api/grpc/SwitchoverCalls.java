@@ -10,6 +10,7 @@ import io.quorate.agent.core.decision.operator.OperationConflicts;
 import io.quorate.agent.core.decision.operator.OperatorRule;
 import io.quorate.agent.core.decision.operator.Preflight;
 import io.quorate.agent.core.decision.operator.SlotProtection;
+import io.quorate.agent.core.decision.operator.SwitchoverLosses;
 import io.quorate.agent.core.decision.operator.SwitchoverPostconditions;
 import io.quorate.agent.core.decision.operator.SwitchoverPreflight;
 import io.quorate.agent.core.observation.ClusterView;
@@ -30,6 +31,7 @@ import io.quorate.consensus.model.StoredSentences;
 import io.quorate.consensus.model.Switchover;
 import io.quorate.proto.v1.SwitchoverProgress;
 import io.quorate.proto.v1.SwitchoverRequest;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -47,6 +49,7 @@ final class SwitchoverCalls implements AutoCloseable {
     private final ClusterViews views;
     private final OperatorCommands commands;
     private final FitnessRecheck recheck;
+    private final LossCheck losses;
     private final LongSupplier nanoTime;
     private final StreamTiming timing;
     private final ScheduledExecutorService thread;
@@ -55,9 +58,11 @@ final class SwitchoverCalls implements AutoCloseable {
             ClusterViews views,
             OperatorCommands commands,
             FitnessRecheck recheck,
+            LossCheck losses,
             LongSupplier nanoTime,
             StreamTiming timing) {
         this.recheck = recheck;
+        this.losses = losses;
         this.views = views;
         this.commands = commands;
         this.nanoTime = nanoTime;
@@ -71,9 +76,13 @@ final class SwitchoverCalls implements AutoCloseable {
             commands.requireCoordinator();
             Optional<NodeId> target =
                     RequestChecks.target(request.getTo(), views.now().state());
+            CompletableFuture<SwitchoverLosses> lost = request.getAcceptUnloggedLoss() && request.getAcceptSlotLoss()
+                    ? CompletableFuture.completedFuture(SwitchoverLosses.NONE)
+                    : losses.ofPrimary();
             CompletableFuture<Void> _ = recheck.ofStandbys(target)
-                    .thenRunAsync(
-                            () -> checkedSwitchover(request, caller),
+                    .thenAcceptBothAsync(
+                            lost,
+                            (_, found) -> checkedSwitchover(request, found, caller),
                             Context.current().fixedContextExecutor(thread));
         } catch (RuntimeException e) {
             GrpcResponses.fail(caller, OperatorRule.SWITCHOVER.subject(), e);
@@ -87,7 +96,8 @@ final class SwitchoverCalls implements AutoCloseable {
         return caller;
     }
 
-    private void checkedSwitchover(SwitchoverRequest request, ServerCallStreamObserver<SwitchoverProgress> caller) {
+    private void checkedSwitchover(
+            SwitchoverRequest request, SwitchoverLosses lost, ServerCallStreamObserver<SwitchoverProgress> caller) {
         if (caller.isCancelled()) {
             return;
         }
@@ -101,20 +111,28 @@ final class SwitchoverCalls implements AutoCloseable {
                 requester,
                 caller,
                 view -> {
-                    Optional<NodeId> target = RequestChecks.target(request.getTo(), view.state());
-                    String site = request.getToSite();
-                    Set<String> sites = view.state().layout().sites().keySet();
-                    if (!site.isEmpty() && (target.isPresent() || !sites.contains(site))) {
-                        throw Refusals.invalid("invalid value \"" + site
-                                + "\" for --to-site: expected one of the sites " + sites + ", without --to");
-                    }
-                    if (request.getAcceptUnfit() && site.isEmpty()) {
-                        return OperationConflicts.checkSwitchoverToUnfit(view, target);
-                    }
-                    return site.isEmpty()
-                            ? OperationConflicts.checkSwitchover(view, target)
-                            : SwitchoverPreflight.checkSite(view, site);
+                    Preflight checked = preflight(request, view);
+                    List<String> refusals = lost.refusals(request.getAcceptUnloggedLoss(), request.getAcceptSlotLoss());
+                    return checked instanceof Preflight.Ready && !refusals.isEmpty()
+                            ? new Preflight.Refused(refusals)
+                            : checked;
                 });
+    }
+
+    private static Preflight preflight(SwitchoverRequest request, ClusterView view) {
+        Optional<NodeId> target = RequestChecks.target(request.getTo(), view.state());
+        String site = request.getToSite();
+        Set<String> sites = view.state().layout().sites().keySet();
+        if (!site.isEmpty() && (target.isPresent() || !sites.contains(site))) {
+            throw Refusals.invalid("invalid value \"" + site + "\" for --to-site: expected one of the sites " + sites
+                    + ", without --to");
+        }
+        if (request.getAcceptUnfit() && site.isEmpty()) {
+            return OperationConflicts.checkSwitchoverToUnfit(view, target);
+        }
+        return site.isEmpty()
+                ? OperationConflicts.checkSwitchover(view, target)
+                : SwitchoverPreflight.checkSite(view, site);
     }
 
     void failover(String to, boolean isDryRun, String requestedBy, StreamObserver<SwitchoverProgress> reply) {

@@ -19,6 +19,7 @@ import io.quorate.consensus.model.ScheduledPlan.Action;
 import io.quorate.consensus.model.ScheduledPlan.Step;
 import io.quorate.consensus.model.ScheduledTask;
 import io.quorate.proto.v1.ClusterStatus;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -66,7 +67,10 @@ record SchedulePlanner(ClusterView view, ClusterStatus status, Survey survey) {
         }
         List<String> managed = RollingRestartPlan.managedNodes(status);
         RollingRestartPlan order = RollingRestartPlan.of(
-                status, name -> managed.contains(name) && isRestarted(task, name), task.isInPlace(), survey.pending());
+                status,
+                name -> managed.contains(name) && isRestarted(task, name),
+                task.isInPlace() || survey.losses().requiresRestartInPlace(),
+                survey.pending());
         Action onPrimary = order.isInPlace() ? Action.RESTART_PRIMARY : Action.SWITCH_OVER;
         List<Step> steps = order.nodes().stream()
                 .map(NodeId::new)
@@ -114,7 +118,16 @@ record SchedulePlanner(ClusterView view, ClusterStatus status, Survey survey) {
                 .orElseGet(() ->
                         OperationConflicts.checkSwitchover(view, task.target()) instanceof Preflight.Refused refused
                                 ? refused.reasons()
-                                : List.of());
+                                : lossRefusals());
+    }
+
+    /** Refuses every loss. The Raft log stores no acceptance, because the operator cannot know what will exist by then. */
+    private List<String> lossRefusals() {
+        List<String> refusals = new ArrayList<>(survey.losses().refusals(false, false));
+        if (!refusals.isEmpty()) {
+            refusals.add("the options that accept a loss cannot be combined with --at");
+        }
+        return refusals;
     }
 
     /** Returns the target of a switchover step that has no {@link #refusals}. */

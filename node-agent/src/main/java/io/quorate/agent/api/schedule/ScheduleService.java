@@ -1,8 +1,7 @@
 package io.quorate.agent.api.schedule;
 
 import io.grpc.stub.StreamObserver;
-import io.quorate.agent.api.grpc.CheckCalls;
-import io.quorate.agent.api.grpc.FitnessRecheck;
+import io.quorate.agent.api.grpc.NodeChecks;
 import io.quorate.agent.core.events.Journal;
 import io.quorate.agent.core.server.ActionResult;
 import io.quorate.agent.network.peer.PeerChannels;
@@ -41,22 +40,34 @@ public final class ScheduleService extends ScheduleServiceGrpc.ScheduleServiceIm
             ClusterViews views,
             Proposals proposals,
             Journal journal,
-            CheckCalls checks,
-            FitnessRecheck recheck,
+            NodeChecks checks,
             PeerChannels channels,
             Supplier<CompletableFuture<? extends ActionResult<?>>> restart) {
-        Surveys surveys = new Surveys(self, checks, channels);
+        Surveys surveys = new Surveys(self, checks.calls(), channels);
+        Supplier<CompletableFuture<Survey>> withLosses = () -> checks.losses()
+                .ofPrimary()
+                .thenCompose(found -> surveys.take().thenApply(survey -> survey.with(found)));
         Supplier<CompletableFuture<Survey>> beforeStep =
                 () -> isSwitchoverNext(log.applied().state())
-                        ? recheck.ofStandbys(Optional.empty()).thenCompose(checked -> surveys.take())
-                        : surveys.take();
+                        ? checks.fitness().ofStandbys(Optional.empty()).thenCompose(checked -> withLosses.get())
+                        : surveys.take()
+                                .thenCompose(survey -> isPlanDue(log.applied().state(), survey)
+                                        ? withLosses.get()
+                                        : CompletableFuture.completedFuture(survey));
         ScheduleRunner runner =
                 new ScheduleRunner(self, views, proposals, journal, beforeStep, restart, System::nanoTime);
         scheduler.start(Task.SCHEDULE, () -> {
             runner.run();
             return log.applied().state().schedule().unfinished().isEmpty();
         });
-        return new ScheduleService(new ScheduleCalls(views, new OperatorCommands(log, journal), surveys::take));
+        return new ScheduleService(new ScheduleCalls(views, new OperatorCommands(log, journal), withLosses));
+    }
+
+    private static boolean isPlanDue(ClusterState state, Survey survey) {
+        long nowMs = survey.timeMs(state.members().size()).orElse(Long.MIN_VALUE);
+        return state.schedule().unfinished().stream()
+                .anyMatch(each -> each.phase() == ScheduledOperation.Phase.PENDING
+                        && each.request().atMs() <= nowMs);
     }
 
     private static boolean isSwitchoverNext(ClusterState state) {

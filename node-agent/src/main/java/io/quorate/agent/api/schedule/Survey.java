@@ -1,5 +1,6 @@
 package io.quorate.agent.api.schedule;
 
+import io.quorate.agent.core.decision.operator.SwitchoverLosses;
 import io.quorate.common.status.PendingSettings;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.CheckNodeReply;
@@ -11,8 +12,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The clocks and the pending parameters of the members that responded to one round of requests. */
-record Survey(Map<NodeId, CheckNodeReply> replies) {
+/**
+ * The clocks and the pending parameters of the members that responded to one round of requests.
+ *
+ * @param losses what a switchover would lose; determined only if the survey is for a plan or for a switchover step
+ */
+record Survey(Map<NodeId, CheckNodeReply> replies, SwitchoverLosses losses) {
     private static final Duration MAX_CLOCK_DIFFERENCE = Duration.ofSeconds(30);
 
     static final String NO_TIME = "could not find a majority of the members whose clocks agree within "
@@ -34,6 +39,10 @@ record Survey(Map<NodeId, CheckNodeReply> replies) {
             }
         }
         return Optional.empty();
+    }
+
+    Survey with(SwitchoverLosses found) {
+        return new Survey(replies, found);
     }
 
     /** Returns the report of the node's PostgreSQL server, or empty if the agent or the server did not respond. */

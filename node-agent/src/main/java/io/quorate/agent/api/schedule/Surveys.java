@@ -2,6 +2,7 @@ package io.quorate.agent.api.schedule;
 
 import io.grpc.stub.StreamObserver;
 import io.quorate.agent.api.grpc.CheckCalls;
+import io.quorate.agent.core.decision.operator.SwitchoverLosses;
 import io.quorate.agent.network.peer.PeerChannels;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.proto.v1.CheckNodeReply;
@@ -37,7 +38,7 @@ record Surveys(NodeId self, CheckCalls local, PeerChannels channels) {
             });
         }
         return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
-                .thenApply(all -> new Survey(Map.copyOf(replies)));
+                .thenApply(all -> new Survey(Map.copyOf(replies), SwitchoverLosses.NONE));
     }
 
     private record Receiver(NodeId node, Map<NodeId, CheckNodeReply> replies, CompletableFuture<Void> ended)

@@ -64,6 +64,12 @@ final class AdoptCheckCommand implements Callable<Integer> {
                     "With --source, write the source's parameters and rules to this new file, for 'clusterctl apply'. Default: source-settings.yaml.")
     private @Nullable Path output;
 
+    @Option(
+            names = "--accept-unlogged-loss",
+            description =
+                    "With --source, report the source as ready although unlogged tables have rows, which are not copied.")
+    private boolean acceptsUnloggedLoss;
+
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
@@ -76,8 +82,10 @@ final class AdoptCheckCommand implements Callable<Integer> {
         if (source != null) {
             return checkSource(source).code();
         }
-        if (output != null) {
-            throw new ParameterException(spec.commandLine(), "--output requires --source");
+        if (output != null || acceptsUnloggedLoss) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    (output != null ? "--output" : "--accept-unlogged-loss") + " requires --source");
         }
         PrintWriter err = spec.commandLine().getErr();
         Optional<AgentConfig> loaded = config.read(context.environment(), err).map(LoadedConfig::config);
@@ -141,7 +149,8 @@ final class AdoptCheckCommand implements Callable<Integer> {
                     parsed.toSource("", ""),
                     parsed.value("user").orElse("postgres"),
                     parsed.value("password").orElse(context.environment().getOrDefault("PGPASSWORD", "")),
-                    PostgresBinaries.ofThisMachine(context.environment()).findDefault());
+                    PostgresBinaries.ofThisMachine(context.environment()).findDefault(),
+                    acceptsUnloggedLoss);
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), "--source: " + e.getMessage(), e);
         }

@@ -5,6 +5,7 @@ import io.quorate.agent.config.AgentExit;
 import io.quorate.agent.config.LoadedConfig;
 import io.quorate.agent.core.observation.StopLimit;
 import io.quorate.agent.os.DurableFiles;
+import io.quorate.agent.postgres.datadir.UnloggedFiles;
 import io.quorate.agent.postgres.slots.SlotFiles;
 import io.quorate.agent.service.SlotWait;
 import java.io.IOException;
@@ -54,8 +55,13 @@ final class StopCommand implements Callable<Integer> {
     @Option(
             names = "--accept-slot-loss",
             description =
-                    "Stop a primary even if the next primary still lacks a usable copy of a protected replication slot after 25 seconds.")
+                    "Stop a primary even if a logical replication slot is unprotected, or the next primary still lacks a usable copy of a protected slot after 25 seconds. A host shutdown uses this option and must never be refused, so it includes --accept-unlogged-loss.")
     private boolean acceptsSlotLoss;
+
+    @Option(
+            names = "--accept-unlogged-loss",
+            description = "Stop a primary even if unlogged tables have rows, which the switchover deletes.")
+    private boolean acceptsUnloggedLoss;
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -86,6 +92,9 @@ final class StopCommand implements Callable<Integer> {
         if (acceptsSlotLoss) {
             arguments.add("--accept-slot-loss");
         }
+        if (acceptsUnloggedLoss) {
+            arguments.add("--accept-unlogged-loss");
+        }
         try {
             Optional<Integer> exitCodeAsOwner = new RunAsOwner(loaded.get())
                     .run(config.path(context.environment()), arguments, "nothing to stop", err);
@@ -99,6 +108,13 @@ final class StopCommand implements Callable<Integer> {
 
     private int stop(AgentConfig agent) throws IOException, InterruptedException {
         PrintWriter out = spec.commandLine().getOut();
+        Optional<String> refusal = agent.postgres()
+                .filter(server -> !acceptsSlotLoss && mayLoseData(server.data()))
+                .flatMap(_ -> SlotWait.requestLosses(agent.directories().state(), acceptsUnloggedLoss));
+        if (refusal.isPresent()) {
+            out.println("the node was not stopped: " + refusal.get());
+            return AgentExit.PRECONDITION.code();
+        }
         StopLimit limit = timeout.map(seconds -> StopLimit.fixed(Duration.ofSeconds(seconds)))
                 .orElse(DEFAULT_LIMIT);
         Duration wait = limit.isFixed()
@@ -117,6 +133,20 @@ final class StopCommand implements Callable<Integer> {
         loss.ifPresent(reason -> out.println("warning: stopping although " + reason));
         boolean isStopped = context.dataDirectories().stop(agent, limit, out::println);
         return (isStopped ? AgentExit.OK : AgentExit.PRECONDITION).code();
+    }
+
+    private boolean mayLoseData(Path data) {
+        return mayServeSlots(data) || (!acceptsUnloggedLoss && mayHaveUnloggedRows(data));
+    }
+
+    /** Returns false on a standby, whose unlogged tables have no pages, so that they never prevent its stop. */
+    private static boolean mayHaveUnloggedRows(Path data) {
+        try {
+            return !Files.notExists(data.resolve("postmaster.pid"))
+                    && !UnloggedFiles.databasesWithPages(data).isEmpty();
+        } catch (IOException unknown) {
+            return true;
+        }
     }
 
     private static boolean mayServeSlots(Path data) {

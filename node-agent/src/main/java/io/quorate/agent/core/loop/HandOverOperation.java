@@ -8,6 +8,7 @@ import io.quorate.agent.core.decision.Obstacle;
 import io.quorate.agent.core.decision.operator.DegradedSwitchover;
 import io.quorate.agent.core.decision.operator.PortProblems;
 import io.quorate.agent.core.decision.operator.SlotProtection;
+import io.quorate.agent.core.decision.operator.SwitchoverLosses;
 import io.quorate.agent.core.observation.ClusterView;
 import io.quorate.agent.core.observation.NodeRole;
 import io.quorate.agent.core.observation.NodeStatus;
@@ -378,8 +379,9 @@ final class HandOverOperation {
         return Optional.ofNullable(state.members().get(switchover.to()))
                 .flatMap(target -> Eligibility.obstacles(now, target).stream().findFirst())
                 .map(Obstacle::message)
-                .or(() ->
-                        switchover.fields().has(Flag.DEGRADED) ? parts.server().unloggedObstacle() : Optional.empty());
+                .or(() -> switchover.fields().has(Flag.DEGRADED) && !SwitchoverLosses.areUnloggedTablesExpendable(state)
+                        ? parts.server().unloggedObstacle()
+                        : Optional.empty());
     }
 
     private boolean isTargetStreaming() {

@@ -22,6 +22,7 @@ import io.quorate.consensus.model.ReasonFields;
 import io.quorate.consensus.model.Switchover;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -69,6 +70,7 @@ public final class AutomaticSwitchovers {
             BEFORE_SWITCHOVER,
             ReasonFields.NONE.with(ReasonFields.Flag.DEGRADED));
     private final Optional<SwitchoverLimits> limits;
+    private final Optional<FailbackLosses> failbackLosses;
     private final Optional<WorkloadProbe> probe;
     private volatile Optional<String> obstacle = Optional.empty();
     private volatile Sampled sampled = new Sampled(Workload.UNKNOWN, System.nanoTime());
@@ -88,6 +90,7 @@ public final class AutomaticSwitchovers {
         this.journal = journal;
         this.limits = server.map(
                 health -> new SwitchoverLimits(self, health.files().data(), health::mayHaveSlots, System.nanoTime()));
+        this.failbackLosses = server.map(health -> new FailbackLosses(health.losses()::find));
         this.probe = monitor.workloadProbe();
     }
 
@@ -116,11 +119,12 @@ public final class AutomaticSwitchovers {
                 view.state(),
                 healthier.filter(to -> held.isEmpty()),
                 PortEvidence.isPrimaryUnreachable(view) ? Duration.ZERO : BEFORE_SWITCHOVER,
-                DegradedSwitchover.isReasonOngoing(view, self));
+                () -> DegradedSwitchover.isReasonOngoing(view, self));
         failback.requestIfDue(
                 view.state(),
                 Failback.target(view, self),
-                view.state().settings().sites().failbackAfter());
+                view.state().settings().sites().failbackAfter(),
+                () -> failbackLosses.orElseThrow().allowsFailback(view, now));
         Optional<String> diskObstacle = sampleWorkload(view);
         obstacle = held.or(() -> diskObstacle);
         return !view.holder().equals(Optional.of(self));
@@ -161,20 +165,20 @@ public final class AutomaticSwitchovers {
         }
 
         void requestIfDue(ClusterState state, Optional<NodeId> target, Duration delay) {
-            requestIfDue(state, target, delay, true);
+            requestIfDue(state, target, delay, () -> true);
         }
 
         /**
          * Requests the switchover once there has been a target for the whole delay, and at most once in each interval. The
-         * request waits for a moment at which its reason is ongoing.
+         * request waits for a moment at which the last condition holds, which is not evaluated earlier.
          */
-        void requestIfDue(ClusterState state, Optional<NodeId> target, Duration delay, boolean isOngoing) {
+        void requestIfDue(ClusterState state, Optional<NodeId> target, Duration delay, BooleanSupplier mayRequest) {
             long now = System.nanoTime();
             if (target.isEmpty()) {
                 possibleSince = now;
                 return;
             }
-            if (!isOngoing || now - possibleSince < delay.toNanos() || now - earliest < 0) {
+            if (now - possibleSince < delay.toNanos() || now - earliest < 0 || !mayRequest.getAsBoolean()) {
                 return;
             }
             BeginSwitchover command = new BeginSwitchover(

@@ -2,6 +2,7 @@ package io.quorate.agent.feature.health;
 
 import io.quorate.agent.core.decision.operator.DegradedSwitchover;
 import io.quorate.agent.core.decision.operator.SlotProtection;
+import io.quorate.agent.core.decision.operator.SwitchoverLosses;
 import io.quorate.agent.core.observation.ClusterView;
 import io.quorate.agent.postgres.datadir.UnloggedFiles;
 import io.quorate.consensus.model.ClusterState;
@@ -97,6 +98,9 @@ final class SwitchoverLimits {
                 && nanos - lastMoveSeenAt < INTERVAL.toNanos()
                 && !isOld(state, lastMove.get(), wallMs)) {
             return Optional.of("the last one was less than an hour ago");
+        }
+        if (SwitchoverLosses.areUnloggedTablesExpendable(state)) {
+            return Optional.empty();
         }
         if (unlogged.isEmpty() || nanos - nextScan >= 0) {
             unlogged = UnloggedFiles.obstacle(data);

@@ -23,7 +23,8 @@ import java.util.Optional;
  * Reconciles the replication slots of consumers. Runs on its own thread, {@code slots}, because PostgreSQL can take a
  * minute to create or advance a slot.
  */
-public record SlotReconciler(NodeId self, ClusterLog log, StatusBoard board, Journal journal, NodeSettings settings) {
+public record SlotReconciler(NodeId self, ClusterLog log, StatusBoard board, Journal journal, NodeSettings settings)
+        implements SlotWait.Check {
 
     private static final Duration LIMIT = Duration.ofSeconds(5);
 
@@ -41,15 +42,31 @@ public record SlotReconciler(NodeId self, ClusterLog log, StatusBoard board, Jou
     }
 
     /** Returns what a stop of this node would now do to the slots. May be called from any thread. */
-    public SlotWait.Risk riskOfStop() throws IOException {
-        ClusterView view = new ClusterView(log.applied().state(), board.all(), SeenStatus.FRESH);
-        Optional<NodeId> successor =
-                view.primary().filter(self::equals).flatMap(primary -> SlotProtection.successorOnStop(view));
+    @Override
+    public SlotWait.Risk run() throws IOException {
+        ClusterView view = view();
+        Optional<NodeId> successor = successor(view);
         if (successor.isEmpty()) {
             return SlotWait.Risk.NONE;
         }
         List<String> slots = SlotProtection.isUrgent(view) ? List.of() : settings.protectedSlots(LIMIT);
         return new SlotWait.Risk(SlotProtection.obstacle(view, successor.get(), slots), SlotProtection.warnings(view));
+    }
+
+    @Override
+    public List<String> refusals(boolean acceptsUnloggedLoss) {
+        ClusterView view = view();
+        return successor(view).isEmpty()
+                ? List.of()
+                : settings.switchoverLosses(view).refusals(acceptsUnloggedLoss, false);
+    }
+
+    private ClusterView view() {
+        return new ClusterView(log.applied().state(), board.all(), SeenStatus.FRESH);
+    }
+
+    private Optional<NodeId> successor(ClusterView view) {
+        return view.primary().filter(self::equals).flatMap(primary -> SlotProtection.successorOnStop(view));
     }
 
     private void reconcile(ClusterState state, List<Optional<SlotReport>> others) throws IOException {

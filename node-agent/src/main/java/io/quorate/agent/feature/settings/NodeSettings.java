@@ -1,5 +1,7 @@
 package io.quorate.agent.feature.settings;
 
+import io.quorate.agent.core.decision.operator.SwitchoverLosses;
+import io.quorate.agent.core.observation.ClusterView;
 import io.quorate.agent.core.observation.SlotReport;
 import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.feature.backup.ServerBackups;
@@ -23,6 +25,7 @@ import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.datadir.SettingsCopy;
 import io.quorate.agent.postgres.fetch.RestoreCommand;
 import io.quorate.agent.postgres.lifecycle.PausedRecovery;
+import io.quorate.agent.postgres.monitor.LossProbe;
 import io.quorate.agent.postgres.monitor.PendingRestarts;
 import io.quorate.agent.postgres.repair.OutputPlugins;
 import io.quorate.agent.postgres.repair.PreloadedLibraries;
@@ -97,6 +100,11 @@ public final class NodeSettings {
             SettingsVersion version, Optional<Upstream> primary, List<Optional<SlotReport>> others, Duration limit)
             throws IOException {
         return slots.reconcile(version, primary, others, limit);
+    }
+
+    /** Returns what a change of the primary would lose. May be called from any thread. */
+    public SwitchoverLosses switchoverLosses(ClusterView view) {
+        return new LossProbe(context).find(view);
     }
 
     /** Returns the names of the primary's protected slots. May be called from any thread. */

@@ -2,6 +2,7 @@ package io.quorate.agent.feature.standbycluster;
 
 import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.postgres.datadir.Deadline;
+import io.quorate.agent.postgres.health.UnloggedRows;
 import io.quorate.agent.postgres.repair.NodeRoles;
 import io.quorate.agent.postgres.session.ClearTextRefusal;
 import io.quorate.agent.postgres.session.ServerSession;
@@ -48,8 +49,10 @@ public final class SourceCheck {
     private final String user;
     private final String password;
     private final Optional<Path> programs;
+    private final boolean acceptsUnloggedLoss;
     private final Set<String> refusals = new LinkedHashSet<>();
     private final Map<String, List<String>> needs = new LinkedHashMap<>();
+    private final Set<String> losses = new LinkedHashSet<>();
     private final Set<String> warnings = new LinkedHashSet<>();
     private final Map<String, String> systems = new TreeMap<>();
     private final List<String> primaries = new ArrayList<>();
@@ -64,7 +67,9 @@ public final class SourceCheck {
      *
      * @param programs the directory of the PostgreSQL programs on this host
      */
-    public SourceCheck(Source source, String user, String password, Optional<Path> programs) {
+    public SourceCheck(
+            Source source, String user, String password, Optional<Path> programs, boolean acceptsUnloggedLoss) {
+        this.acceptsUnloggedLoss = acceptsUnloggedLoss;
         this.source = source;
         this.user = user;
         this.password = password;
@@ -94,6 +99,7 @@ public final class SourceCheck {
             refusals.add("expected one primary among the hosts, or only streaming standbys, but found "
                     + (primaries.isEmpty() ? "neither" : primaries));
         }
+        refusals.addAll(losses);
         List<String> lines = new ArrayList<>();
         refusals.forEach(text -> lines.add("refused: " + text));
         needs.forEach((text, hosts) -> lines.add("needed on " + String.join(", ", hosts) + ": " + text));
@@ -160,15 +166,33 @@ public final class SourceCheck {
         checkSuperuser(session);
         SourceContents contents = new SourceContents(programs.orElseThrow(), refusals::add, warnings::add);
         contents.checkServer(session);
+        boolean isIncomplete = false;
         for (String database : column(session, "SELECT datname FROM pg_database WHERE datallowconn ORDER BY 1")) {
             try (ServerSession inside = open(host, database)) {
+                UnloggedRows rows = new UnloggedRows(Deadline.in(TIMEOUT));
+                rows.examine(inside, database);
+                rows.description().ifPresent(this::reportUnloggedRows);
                 contents.checkDatabase(inside, database);
             } catch (SQLException e) {
                 warnings.add("could not check the unlogged tables and collations of database " + database + ": "
                         + FailureText.of(e));
+                isIncomplete = true;
             }
         }
+        if (isIncomplete && SourceUnloggedRows.hasPages(session)) {
+            reportUnloggedRows("those of a database that could not be checked may have rows");
+        }
         settings = new SourceSettings(session, warnings::add).file();
+    }
+
+    private void reportUnloggedRows(String description) {
+        String text = "unlogged tables are not copied, and " + description;
+        if (acceptsUnloggedLoss) {
+            warnings.add(text);
+        } else {
+            losses.add(text
+                    + " (to keep the rows, run ALTER TABLE ... SET LOGGED; to lose them, add --accept-unlogged-loss)");
+        }
     }
 
     /** Checks what every host needs, because each can become the source's primary. */

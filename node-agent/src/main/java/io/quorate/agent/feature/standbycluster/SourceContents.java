@@ -136,17 +136,6 @@ final class SourceContents {
     }
 
     void checkDatabase(ServerSession session, String database) throws SQLException, IOException, InterruptedException {
-        NameList unlogged = new NameList(MAX_NAMES);
-        session.visitRows(
-                "SELECT oid::regclass::text FROM pg_class WHERE relpersistence = 'u' AND relkind = 'r' ORDER BY 1",
-                row -> {
-                    row.get(0).ifPresent(unlogged::add);
-                    return true;
-                });
-        if (!unlogged.isEmpty()) {
-            warnings.accept("these unlogged tables of database " + database
-                    + " will be empty unless you run ALTER TABLE ... SET LOGGED: " + unlogged);
-        }
         checkLibraries(SourceCheck.column(session, CatalogQueries.LIBRARIES), warnings);
         for (List<Optional<String>> row :
                 session.rows(CatalogQueries.collations(session.majorVersion()) + UNVERSIONED_DEFAULT)) {

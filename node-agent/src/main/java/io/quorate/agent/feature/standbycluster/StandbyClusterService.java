@@ -2,6 +2,7 @@ package io.quorate.agent.feature.standbycluster;
 
 import io.grpc.stub.StreamObserver;
 import io.quorate.agent.config.ConnectionString;
+import io.quorate.agent.core.decision.operator.SwitchoverLosses;
 import io.quorate.agent.core.decision.standbycluster.DemotionCheck;
 import io.quorate.agent.core.decision.standbycluster.PromotionCheck;
 import io.quorate.agent.core.decision.standbycluster.RoleChange;
@@ -18,6 +19,7 @@ import io.quorate.agent.os.NamedPool;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.datadir.OperationFailed;
+import io.quorate.agent.postgres.datadir.UnloggedFiles;
 import io.quorate.agent.postgres.session.ServerSession;
 import io.quorate.agent.postgres.slots.SeenSlots;
 import io.quorate.agent.postgres.wal.WalSegments;
@@ -62,6 +64,7 @@ public final class StandbyClusterService extends StandbyClusterServiceGrpc.Stand
     private final Proposals proposals;
     private final OperatorCommands commands;
     private final Optional<SourceWatch> watch;
+    private final Supplier<CompletableFuture<SwitchoverLosses>> losses;
 
     /** Creates the service, and starts watching the source. The context is empty on a witness. */
     public StandbyClusterService(
@@ -70,7 +73,9 @@ public final class StandbyClusterService extends StandbyClusterServiceGrpc.Stand
             ClusterLog log,
             Supplier<ClusterView> views,
             Proposals proposals,
-            Journal journal) {
+            Journal journal,
+            Supplier<CompletableFuture<SwitchoverLosses>> losses) {
+        this.losses = losses;
         this.self = self;
         this.context = context;
         this.views = views;
@@ -111,6 +116,10 @@ public final class StandbyClusterService extends StandbyClusterServiceGrpc.Stand
                             request.getIgnoreUnknownRole(),
                             RequestChecks.requestedBy(request.getRequestedBy()))
                     .run();
+            if (!request.getAcceptUnloggedLoss()) {
+                change = change.refusedForUnloggedRows(new SourceUnloggedRows(server, survey)
+                        .refusal(change, checkpoint.isPresent(), request.getDryRun()));
+            }
             return state.isFollowing() && change.verdict() != Verdict.NOT_YET
                     ? change.withFindings(warnings(server, survey, request.getDryRun()))
                     : change;
@@ -130,6 +139,10 @@ public final class StandbyClusterService extends StandbyClusterServiceGrpc.Stand
                     rules.check(survey.view().state());
                 }
                 rules.differences().forEach(text -> warnings.add(self + ": " + text));
+            }
+            if (isDryRun && UnloggedFiles.exist(server.files().data())) {
+                warnings.add(
+                        "unlogged tables are empty after the promotion; after a clean stop of the source, --source-is-off also needs --accept-unlogged-loss");
             }
             SourceContents.slots(new SeenSlots(server).names()).ifPresent(warnings::add);
             try (ServerSession session = server.sessions().openQuickly(Deadline.in(SourceProbe.TIMEOUT))) {
@@ -153,11 +166,16 @@ public final class StandbyClusterService extends StandbyClusterServiceGrpc.Stand
                             : asked;
             commands.requireFormat(SourceCommand.formatOf(source));
             SourceSurvey survey = survey(server, state, asked);
-            return new DemotionCheck(
+            RoleChange change = new DemotionCheck(
                             survey, source, request.getAcceptSlotLoss(), DemotedSlots.list(server, survey.view()))
                     .run()
                     .withFindings(describe(source))
                     .limitedTo(request.getConfirmedPlan());
+            boolean stopsPrimary = change.verdict() == Verdict.ACCEPTED && !state.isFollowing();
+            return stopsPrimary && !request.getAcceptUnloggedLoss()
+                    ? change.refusedForUnloggedRows(
+                            losses.get().join().refusals(false, true).stream().findFirst())
+                    : change;
         });
     }
 
@@ -293,8 +311,11 @@ public final class StandbyClusterService extends StandbyClusterServiceGrpc.Stand
     }
 
     private static StandbyClusterReply toReply(RoleChange change) {
+        boolean losesRows = change.verdict() == Verdict.LOSES_UNLOGGED_ROWS;
         return StandbyClusterReply.newBuilder()
-                .setVerdict(StandbyClusterReply.Verdict.valueOf("VERDICT_" + change.verdict()))
+                .setVerdict(StandbyClusterReply.Verdict.valueOf(
+                        "VERDICT_" + (losesRows ? Verdict.REFUSED : change.verdict())))
+                .setNeedsAcceptUnloggedLoss(losesRows)
                 .setReason(change.reason())
                 .addAllFindings(change.findings())
                 .setNode(change.node().map(NodeId::name).orElse(""))

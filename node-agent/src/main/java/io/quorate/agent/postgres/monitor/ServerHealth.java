@@ -205,6 +205,10 @@ public final class ServerHealth implements AutoCloseable {
         }
     }
 
+    public LossProbe losses() {
+        return new LossProbe(context);
+    }
+
     public ServerFiles files() {
         return context.files();
     }

@@ -66,6 +66,22 @@ public final class ConsumerSlots {
         }
     }
 
+    /** Returns the names of the primary's logical slots that still have their position, and that no standby copies. */
+    public static List<String> unprotectedNames(ServerContext context, List<PermanentSlot> permanent, Deadline deadline)
+            throws IOException, SQLException {
+        if (!hasSlots(context)) {
+            return List.of();
+        }
+        try (ServerSession session = context.sessions().open(deadline)) {
+            return ReplicationSlot.readAll(session).values().stream()
+                    .filter(slot -> slot.isLogical() && !slot.isLost() && !slot.isFailover() && !slot.isTemporary())
+                    .map(ReplicationSlot::name)
+                    .filter(name ->
+                            permanent.stream().noneMatch(each -> each.name().equals(name)))
+                    .toList();
+        }
+    }
+
     /** Returns the names of the server's logical slots that still have their position. */
     public static List<String> logicalNames(ServerSession session) throws SQLException {
         return ReplicationSlot.readAll(session).values().stream()

@@ -3,6 +3,7 @@ package io.quorate.agent.api.grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.quorate.agent.config.AgentConfig.Directories;
+import io.quorate.agent.core.decision.operator.SwitchoverLosses;
 import io.quorate.agent.core.decision.operator.TestCluster;
 import io.quorate.agent.core.events.Note;
 import io.quorate.agent.core.observation.ServerRequest;
@@ -57,6 +58,11 @@ public final class ApiFixture implements AutoCloseable {
     /** The problems that each node's server reports for proposed settings. A node without an entry does not respond. */
     public final Map<NodeId, List<String>> settingsProblems = new ConcurrentHashMap<>();
 
+    /** What this node's server would lose in a switchover. */
+    volatile SwitchoverLosses losses = SwitchoverLosses.NONE;
+    /** The other agents that this one can call. */
+    final Map<NodeId, ManagedChannel> peers = new ConcurrentHashMap<>();
+
     private final ClusterService service;
     private final ApiServer server;
     private final ManagedChannel channel;
@@ -85,8 +91,14 @@ public final class ApiFixture implements AutoCloseable {
                 new OperatorCommands(log, notes::add),
                 new RunningOperations(self, views::now, notes::add),
                 recovery.apply(log),
-                withoutServer(self, log),
-                new FitnessRecheck(self, views::now, node -> Optional.empty(), Optional.empty()),
+                new NodeChecks(
+                        withoutServer(self, log),
+                        new FitnessRecheck(self, views::now, node -> Optional.empty(), Optional.empty()),
+                        new LossCheck(
+                                self,
+                                views::now,
+                                node -> Optional.ofNullable(peers.get(node)),
+                                Optional.of(_ -> losses))),
                 (order, options, entry) -> take(order),
                 Optional.empty(),
                 Optional.empty(),
@@ -140,6 +152,10 @@ public final class ApiFixture implements AutoCloseable {
                 self,
                 node -> Optional.empty(),
                 request -> CompletableFuture.failedFuture(new IOException("PostgreSQL does not respond")));
+    }
+
+    ManagedChannel channel() {
+        return channel;
     }
 
     int port() {

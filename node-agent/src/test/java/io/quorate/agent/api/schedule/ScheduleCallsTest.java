@@ -6,10 +6,12 @@ import static io.quorate.consensus.model.ScheduledOperations.TIME;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.agent.core.decision.operator.SwitchoverLosses;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.ScheduledTask.Kind;
 import io.quorate.proto.v1.AddScheduledRequest;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class ScheduleCallsTest {
@@ -51,6 +53,13 @@ class ScheduleCallsTest {
         assertRefused(request(Kind.RESTART_NODE, new NodeId("n9")), "does not exist");
         assertRefused(request(Kind.SWITCHOVER, NODE_A), "already the primary");
         assertThatThrownBy(cluster::cancel).hasMessageContaining("scheduled operation 1 does not exist");
+    }
+
+    @Test
+    void a_switchover_that_would_lose_a_slot_cannot_be_scheduled() {
+        cluster.losses = new SwitchoverLosses(false, Optional.empty(), List.of("changes"));
+
+        assertRefused(request(Kind.SWITCHOVER), "clusterctl slot protect changes");
     }
 
     @Test

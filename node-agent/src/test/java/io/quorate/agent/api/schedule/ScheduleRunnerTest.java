@@ -7,6 +7,7 @@ import static io.quorate.consensus.model.ScheduledOperations.TIME;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.agent.core.decision.operator.SwitchoverLosses;
 import io.quorate.agent.core.server.ActionResult;
 import io.quorate.consensus.command.ClusterCommand;
 import io.quorate.consensus.command.ClusterCommand.UpdateSchedule;
@@ -69,6 +70,29 @@ class ScheduleRunnerTest {
 
         assertResult(Phase.FAILED, "the checkpoint hung");
         assertThat(cluster.state.lastSwitchoverId()).isEqualTo(1);
+    }
+
+    @Test
+    void a_switchover_does_not_start_if_unlogged_tables_have_rows_by_then() {
+        cluster.schedule(Kind.SWITCHOVER);
+        cluster.losses = new SwitchoverLosses(true, Optional.of("app.public.cache has rows"), List.of());
+        cluster.run(15);
+        cluster.outage(ScheduleRules.MAX_DELAY);
+        cluster.run(2);
+
+        assertResult(Phase.FAILED, "app.public.cache has rows");
+        assertThat(cluster.state.lastSwitchoverId()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void the_primary_is_restarted_in_place_for_an_unlogged_table_or_an_unprotected_slot(boolean hasTable) {
+        cluster.schedule(Kind.RESTART_PRIMARY);
+        cluster.losses = new SwitchoverLosses(hasTable, Optional.empty(), hasTable ? List.of() : List.of("changes"));
+        cluster.run(20);
+
+        assertResult(Phase.SUCCEEDED, "", ClusterStates.NODE_A);
+        assertThat(cluster.state.lastSwitchoverId()).isZero();
     }
 
     @Test

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.quorate.agent.core.decision.operator.Finding;
 import io.quorate.agent.core.decision.operator.ProblemFinder;
+import io.quorate.agent.core.decision.operator.SwitchoverLosses;
 import io.quorate.agent.core.events.Note;
 import io.quorate.agent.core.server.ActionResult;
 import io.quorate.agent.network.peer.ScriptedLog;
@@ -58,6 +59,7 @@ final class ScheduledCluster {
     final Map<NodeId, Duration> clockErrors = new HashMap<>();
     final Map<NodeId, ServerFigures> servers = new HashMap<>();
     CompletableFuture<ActionResult<Void>> restartResult = CompletableFuture.completedFuture(ActionResult.done());
+    SwitchoverLosses losses = SwitchoverLosses.NONE;
     boolean losesResponses;
     ClusterState state = quorum(healthy())
             .change()
@@ -181,17 +183,19 @@ final class ScheduledCluster {
     }
 
     private CompletableFuture<Survey> survey() {
-        return CompletableFuture.completedFuture(new Survey(NODES.stream()
-                .filter(node -> !down.contains(node))
-                .collect(Collectors.toMap(
-                        node -> node,
-                        node -> CheckNodeReply.newBuilder()
-                                .setClockMs(nowMs
-                                        + clockErrors
-                                                .getOrDefault(node, Duration.ZERO)
-                                                .toMillis())
-                                .setServer(servers.getOrDefault(node, ServerFigures.getDefaultInstance()))
-                                .build()))));
+        return CompletableFuture.completedFuture(new Survey(
+                NODES.stream()
+                        .filter(node -> !down.contains(node))
+                        .collect(Collectors.toMap(
+                                node -> node,
+                                node -> CheckNodeReply.newBuilder()
+                                        .setClockMs(nowMs
+                                                + clockErrors
+                                                        .getOrDefault(node, Duration.ZERO)
+                                                        .toMillis())
+                                        .setServer(servers.getOrDefault(node, ServerFigures.getDefaultInstance()))
+                                        .build())),
+                losses));
     }
 
     private ClusterViews views(NodeId node, ScriptedLog log) {

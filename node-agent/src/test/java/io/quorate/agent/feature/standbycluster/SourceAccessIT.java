@@ -4,8 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.app.cli.UncheckedCli;
 import io.quorate.agent.config.ConnectionString;
+import io.quorate.agent.core.decision.standbycluster.RoleChange;
 import io.quorate.agent.core.decision.standbycluster.SourceHost;
 import io.quorate.agent.core.decision.standbycluster.SourceHost.Cause;
+import io.quorate.agent.core.decision.standbycluster.SourceSurvey;
+import io.quorate.agent.core.observation.ClusterView;
+import io.quorate.agent.core.observation.SeenStatus;
 import io.quorate.agent.core.server.ServerConfig;
 import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.os.ProgramRun;
@@ -169,6 +173,47 @@ class SourceAccessIT {
         servers.await(
                 () -> admitted(node).equals(List.of("postgres require")),
                 () -> admitted(node).toString());
+    }
+
+    @Test
+    void a_migration_is_refused_while_the_source_has_unlogged_rows() throws Exception {
+        rules(NODES + "scram-sha-256");
+        shell("psql -c 'CREATE UNLOGGED TABLE cache (id serial PRIMARY KEY, value text)'");
+        ClusterState state = follow(source(""));
+        RoleChange running = RoleChange.of(RoleChange.Verdict.REFUSED, "the source is a primary", List.of());
+        assertThat(check("")).contains("is ready").doesNotContain("unlogged");
+        assertThat(unloggedRows(state).refusal(running, false, true)).isEmpty();
+
+        shell("psql -c 'INSERT INTO cache DEFAULT VALUES'");
+        assertThat(check(""))
+                .contains("refused: unlogged", "postgres.public.cache", "--accept-unlogged-loss")
+                .doesNotContain("is ready");
+        assertThat(new SourceCheck(
+                                source(""),
+                                "postgres",
+                                "admin",
+                                Optional.of(plain.settings().binaries()),
+                                true)
+                        .run()
+                        .isReady())
+                .isTrue();
+        assertThat(unloggedRows(state).refusal(running, false, true).orElseThrow())
+                .contains("hold data", "--accept-unlogged-loss");
+
+        shell("pg_ctl stop -D data");
+        RoleChange accepted = RoleChange.of(RoleChange.Verdict.ACCEPTED, "", List.of());
+        assertThat(unloggedRows(state).refusal(accepted, true, false).orElseThrow())
+                .contains("shut down cleanly");
+        assertThat(unloggedRows(state).refusal(accepted, false, false))
+                .as("after a crash of the source")
+                .isEmpty();
+    }
+
+    private SourceUnloggedRows unloggedRows(ClusterState state) throws InterruptedException {
+        try (SourceProbe probe = new SourceProbe(source(""), PASSWORD, LIMIT)) {
+            ClusterView view = new ClusterView(state, Map.of(), SeenStatus.FRESH);
+            return new SourceUnloggedRows(node.server().context(), new SourceSurvey(view, probe.ask(List.of(), false)));
+        }
     }
 
     @Test
@@ -644,7 +689,8 @@ class SourceAccessIT {
                         source(options),
                         user,
                         "admin",
-                        Optional.of(plain.settings().binaries()))
+                        Optional.of(plain.settings().binaries()),
+                        false)
                 .run();
     }
 

@@ -10,6 +10,9 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.quorate.agent.api.grpc.ApiFixture;
 import io.quorate.agent.api.grpc.ClusterService;
 import io.quorate.agent.api.grpc.FitnessRecheck;
+import io.quorate.agent.api.grpc.LossCheck;
+import io.quorate.agent.api.grpc.NodeChecks;
+import io.quorate.agent.core.decision.operator.SwitchoverLosses;
 import io.quorate.agent.core.events.Journal;
 import io.quorate.agent.core.operations.RunningOperations;
 import io.quorate.agent.core.server.ActionResult;
@@ -158,8 +161,14 @@ final class ThreeAgentsTest {
                     new OperatorCommands(log, Journal.NONE),
                     new RunningOperations(node, views::now, Journal.NONE),
                     ApiFixture.withoutRecovery(node, log),
-                    ApiFixture.withoutServer(node, log),
-                    new FitnessRecheck(node, views::now, other -> Optional.empty(), Optional.empty()),
+                    new NodeChecks(
+                            ApiFixture.withoutServer(node, log),
+                            new FitnessRecheck(node, views::now, other -> Optional.empty(), Optional.empty()),
+                            new LossCheck(
+                                    node,
+                                    views::now,
+                                    other -> Optional.empty(),
+                                    Optional.of(_ -> SwitchoverLosses.NONE))),
                     (order, options, entry) ->
                             CompletableFuture.completedFuture(ActionResult.failed("there is no server")),
                     Optional.empty(),

@@ -25,7 +25,9 @@ public record RoleChange(
         ALREADY_DONE,
         NEEDS_CONFIRMATION,
         NOT_YET,
-        REFUSED
+        REFUSED,
+        /** A refusal that only {@code --accept-unlogged-loss} overcomes. */
+        LOSES_UNLOGGED_ROWS
     }
 
     public static RoleChange of(Verdict verdict, String reason, List<String> findings) {
@@ -44,6 +46,15 @@ public record RoleChange(
                         Verdict.REFUSED,
                         "the plan has changed since it was shown. If you run the command again, " + reason,
                         findings);
+    }
+
+    /** Refuses the change if there is a refusal for the rows of unlogged tables. An earlier refusal stays visible. */
+    public RoleChange refusedForUnloggedRows(Optional<String> refusal) {
+        return refusal.map(text -> of(
+                        Verdict.LOSES_UNLOGGED_ROWS,
+                        verdict == Verdict.REFUSED ? text + "; " + reason : text,
+                        findings))
+                .orElse(this);
     }
 
     public RoleChange withFindings(List<String> more) {

@@ -42,11 +42,11 @@ public record SourceSurvey(ClusterView view, List<SourceHost> hosts) {
                 .toList();
     }
 
-    Stream<Known> known() {
+    public Stream<Known> known() {
         return hosts.stream().filter(Known.class::isInstance).map(Known.class::cast);
     }
 
-    Stream<Unknown> unknown() {
+    public Stream<Unknown> unknown() {
         return hosts.stream().filter(Unknown.class::isInstance).map(Unknown.class::cast);
     }
 
