@@ -97,7 +97,7 @@ groups:
           runbook_url: '{{ with printf "quorate:manual{cluster=%q} or quorate:manual" $labels.cluster | query }}{{ first . | label "url" }}/alerts.html#quoratewritesrefused{{ else }}{{ $externalURL }}/alerts{{ end }}'
 
       - alert: QuoratePrimaryUnfit
-        expr: quorate_problem{code=~"unfit_.+", scope="node", severity="critical"} == 1
+        expr: quorate_problem{code=~"unfit_.+", severity="critical"} == 1
         for: 30s
         labels:
           severity: critical

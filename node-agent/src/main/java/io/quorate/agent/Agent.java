@@ -59,7 +59,6 @@ import io.quorate.agent.feature.quorumrecovery.RecoveryOrders;
 import io.quorate.agent.feature.reconcile.ArchiveReconciler;
 import io.quorate.agent.feature.reconcile.ArchiveRecorder;
 import io.quorate.agent.feature.reconcile.ServerReconciler;
-import io.quorate.agent.feature.reconcile.ServerRepair;
 import io.quorate.agent.feature.reconcile.SlotReconciler;
 import io.quorate.agent.feature.settings.ConfigWatch;
 import io.quorate.agent.feature.settings.SettingsReconciler;
@@ -93,6 +92,7 @@ import io.quorate.agent.os.Scheduler;
 import io.quorate.agent.os.Task;
 import io.quorate.agent.os.TaskRunner;
 import io.quorate.agent.postgres.config.ServerContext;
+import io.quorate.agent.postgres.local.LocalPostgresServer;
 import io.quorate.agent.postgres.monitor.ServerHealth;
 import io.quorate.agent.service.AgentReload;
 import io.quorate.agent.service.NodeStopRequest;
@@ -177,7 +177,7 @@ public final class Agent implements AutoCloseable {
         this.oldCopy = new OldCopyCheck(config.node(), config.self().apiAddress(), raftIncarnation);
         this.space = new RaftSpace(
                 config, bootstrap.recovery().map(RecoveryOrder::name).orElse(""));
-        this.health = local.upkeep().map(ServerRepair::health);
+        this.health = local.adapter().map(LocalPostgresServer::health);
     }
 
     /**

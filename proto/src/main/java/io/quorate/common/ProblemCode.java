@@ -363,6 +363,14 @@ public enum ProblemCode {
             ProblemSeverity.NODE,
             "the node has another processor architecture than the primary",
             Hint.of("use the same architecture on all nodes, and run REINDEX after a change")),
+    UNFIT_TIME_ZONE(
+            ProblemSeverity.NODE,
+            "the node lacks a time zone that a database or a role uses",
+            Hint.of("install the time zone on NODE (the package tzdata or tzdata-legacy)")),
+    UNFIT_EXCLUDED(
+            ProblemSeverity.NODE,
+            "the node would give wrong data, so it rejects clients and only an operator can promote it",
+            Hint.of("repair the defect of NODE, which then serves clients again by itself")),
     WRONG_UPSTREAM(
             ProblemSeverity.NODE,
             "the standby streams from a node that is not the primary",

@@ -10,7 +10,9 @@ import io.quorate.common.status.ProblemList;
 import io.quorate.common.status.SourceStatus;
 import io.quorate.proto.v1.ClusterStatus;
 import io.quorate.proto.v1.MemberStatus;
+import io.quorate.proto.v1.Problem;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The checks of one node that are based on the cluster status. */
 final class StateChecks {
@@ -28,10 +30,14 @@ final class StateChecks {
                 .orElse(state);
     }
 
-    /** Adds the node's worst defect. It is critical on the primary. */
+    /** Adds the node's worst defect. It is critical on the primary, as is a new sort order that all nodes share. */
     static Judgement withUnfitness(Judgement other, ClusterStatus status, MemberStatus member) {
         Verdict verdict = member.getUnfit() ? Verdict.WARNING : Verdict.CRITICAL;
-        return ProblemList.unfitnessOf(status, member).stream()
+        Stream<Problem> ofAllNodes = status.getProblemsList().stream()
+                .filter(problem -> member.getMember().getName().equals(status.getPrimary())
+                        && problem.getNode().isEmpty()
+                        && ProblemCode.of(problem.getCode()) == ProblemCode.UNFIT_COLLATION);
+        return Stream.concat(ProblemList.unfitnessOf(status, member).stream(), ofAllNodes)
                 .findFirst()
                 .map(problem -> Judgement.warning(other.text() + "; " + problem.getWhat() + "; " + problem.getRemedy())
                         .atLeast(verdict)

@@ -61,6 +61,16 @@ class ServerHealthChecksTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"UNFIT_COLLATION, CRITICAL", "UNFIT_LIBRARY, OK"})
+    void of_the_defects_that_all_nodes_share_only_a_sort_order_is_critical(ProblemCode code, Verdict verdict) {
+        ClusterStatus status = Statuses.healthy()
+                .addProblems(ProblemList.problem("", code, "on n1, n2, n3"))
+                .build();
+
+        assertThat(ClusterChecks.primary(status).verdict()).isEqualTo(verdict);
+    }
+
+    @ParameterizedTest
     @CsvSource({"0, false, CRITICAL, DEGRADED", "1, true, WARNING, DEGRADED", "1, false, OK, HEALTHY"})
     void a_defect_counts_on_the_primary_and_on_a_standby_that_is_less_fit(
             int member, boolean isUnfit, Verdict verdict, ClusterHealth health) {

@@ -1,8 +1,11 @@
 package io.quorate.deploy.degradation;
 
+import static io.quorate.common.ProblemCode.NO_LEASE_HOLDER;
 import static io.quorate.common.ProblemCode.UNFIT_COLLATION;
+import static io.quorate.common.ProblemCode.UNFIT_EXCLUDED;
 import static io.quorate.common.ProblemCode.UNFIT_LIBRARY;
 import static io.quorate.common.ProblemCode.UNFIT_LOCALE;
+import static io.quorate.common.ProblemCode.WAL_DISCARDED;
 import static io.quorate.deploy.harness.NetworkedCluster.NAMES;
 import static io.quorate.deploy.harness.WordTables.EXTENSION;
 import static io.quorate.deploy.harness.WordTables.GERMAN;
@@ -31,6 +34,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -117,39 +122,70 @@ class UnfitNodeIT {
             namespaces = true,
             tools = {"gcc", "locales"},
             minPostgres = 15)
-    void the_procedure_for_a_system_upgrade_leaves_intact_indexes() throws IOException, SQLException {
+    void a_system_upgrade_returns_no_wrong_row_and_survives_the_loss_of_each_primary()
+            throws IOException, InterruptedException, SQLException {
         List<String> commands = new ManualPage(PAGE).take(UPGRADE);
         String statements = String.join("\n", new ManualPage(PAGE, "sql").take(UPGRADE));
-        assertThat(commands).hasSize(3);
-        int rows = words.rowsFoundOn("n1", GERMAN);
+        assertThat(commands).hasSize(5);
 
-        upgrade("n2");
-        cluster.shell("n2", commands.get(0));
-        assertNamedSoonAfterStart("n2", UNFIT_COLLATION, "de_DE");
-        assertThat(words.rowsFoundOn("n2", GERMAN))
-                .as("rows found with the other sort order")
-                .isLessThan(rows);
-        assertSwitchoverRefused("n2", "de_DE");
+        try (WordReader reader = new WordReader(cluster)) {
+            upgrade("n2");
+            cluster.shell("n2", commands.get(0));
+            assertNamedSoonAfterStart("n2", UNFIT_COLLATION, "de_DE");
+            awaitExcluded("n2");
+            assertSwitchoverRefused("n2", "de_DE");
+            awaitSynchronous("n3");
+            failOver("n1");
+            assertThat(cluster.status().primary()).contains("n3");
+            boot("n1");
 
-        cluster.shell("n2", commands.get(1));
-        assertThat(cluster.status().primary()).contains("n2");
-        for (String database : List.of("app", GERMAN, "postgres", "template1")) {
-            cluster.sql("n2", "\\connect " + database + "\n" + statements.replace(" app", " " + database));
+            cluster.shell("n2", commands.get(1));
+            cluster.shell("n2", commands.get(2));
+            awaitExcluded("n1", "n3");
+            assertRestartsInPlace("n2");
+            failOverAsPrinted("n2");
+            boot("n2");
+            awaitExcluded("n2");
+
+            cluster.shell("n2", commands.get(2));
+            for (String database : List.of("app", GERMAN, "postgres", "template1")) {
+                cluster.sql("n2", "\\connect " + database + "\n" + statements.replace(" app", " " + database));
+            }
+            cluster.shell("n2", commands.get(3));
+            words.assertUsableWithin(TIMEOUT);
+            awaitExcluded("n1", "n3");
+
+            upgrade("n1");
+            awaitSynchronous("n1");
+            failOver("n2");
+            assertThat(cluster.status().primary()).contains("n1");
+            boot("n2");
+            upgrade("n3");
+            cluster.shell("n2", commands.get(4));
+            reader.assertNoWrongRow();
         }
-        words.assertUsableWithin(TIMEOUT);
-        cluster.await(
-                "only the nodes with the earlier system are unfit",
-                TIMEOUT,
-                now -> now.hasProblemOf("n1", UNFIT_COLLATION)
-                        && now.hasProblemOf("n3", UNFIT_COLLATION)
-                        && now.problemsWith(UNFIT_COLLATION).size() == 2);
-
-        upgrade("n1");
-        upgrade("n3");
-        cluster.shell("n2", commands.get(2));
         awaitRepaired();
         succeed("switchover --to n3 --yes");
         words.assertUsableWithin(TIMEOUT);
+    }
+
+    @Test
+    void a_healthy_cluster_has_no_problem_and_fails_over_directly_after_a_power_failure() throws SQLException {
+        cluster.sql("n1", """
+                CREATE COLLATION unused (locale = 'de_DE.utf8', version = '2.17');
+                ALTER ROLE app SET timezone = 'Asia/Tokyo';
+                SELECT 'CREATE EXTENSION postgis' FROM pg_available_extensions WHERE name = 'postgis' \\gexec
+                """);
+        NAMES.forEach(cluster.network::kill);
+        cluster.namesExcept("n1").forEach(cluster::start);
+        cluster.awaitSuccessorOf("n1");
+        words.assertUsableWithin(TIMEOUT);
+
+        cluster.start("n1");
+        awaitRepaired();
+        failOver(cluster.status().primary().orElseThrow());
+        NAMES.stream().filter(node -> cluster.network.pids(node).isEmpty()).forEach(cluster::start);
+        awaitRepaired();
     }
 
     @Test
@@ -263,6 +299,59 @@ class UnfitNodeIT {
         awaitRepaired();
     }
 
+    /** Requires that the nodes stream but serve no reads, and that libpq passes them over. */
+    private void awaitExcluded(String... nodes) throws IOException, InterruptedException {
+        for (String node : nodes) {
+            cluster.await(
+                    node + " is excluded and streams",
+                    TIMEOUT,
+                    now -> now.hasProblemOf(node, UNFIT_EXCLUDED)
+                            && now.isStreaming(node)
+                            && now.primary().isPresent());
+            assertThat(replicaCheck(node)).isEqualTo(503);
+            assertThatThrownBy(() -> words.rowsFoundOn(node, GERMAN)).hasMessageContaining("refused");
+        }
+        for (String option : List.of("", " --read-only")) {
+            String uri = cluster.ask(("uri --user app --database app" + option).split(" ", -1));
+            String query = "PGPASSWORD='" + cluster.password + "' psql -XAt '" + uri + "' -c 'SHOW cluster_name'";
+            assertThat(cluster.shell("n1", query)).isIn(NAMES).isNotIn(List.of(nodes));
+        }
+    }
+
+    private void assertRestartsInPlace(String primary) {
+        awaitSynchronous(cluster.namesExcept(primary));
+        long epoch = cluster.status().epoch();
+        long crashed = cluster.processes(primary).postmaster();
+        cluster.killPostmaster(primary);
+        cluster.awaitThat("the primary has restarted", TIMEOUT, () -> {
+            try {
+                return words.rowsFoundOn(primary, GERMAN) >= 0
+                        && cluster.processes(primary).postmaster() != crashed;
+            } catch (SQLException starting) {
+                return false;
+            }
+        });
+        assertThat(cluster.status().epoch()).isEqualTo(epoch);
+    }
+
+    /** Kills a primary that only excluded nodes could replace, and runs the command that the status then prints. */
+    private void failOverAsPrinted(String primary) throws SQLException {
+        awaitSynchronous(cluster.namesExcept(primary));
+        assertThat(cluster.status().survivableLosses()).doesNotContain(primary);
+        failOver(primary, () -> {
+            ClusterStatus blocked = cluster.await(
+                    "a command that loses no commit",
+                    TIMEOUT,
+                    now -> now.problemsWith(NO_LEASE_HOLDER).toString().contains("which loses no commit"));
+            System.out.println(run("status").output());
+            Matcher command = Pattern.compile("clusterctl (failover --to \\w+)")
+                    .matcher(blocked.problemsWith(NO_LEASE_HOLDER).toString());
+            assertThat(command.find()).isTrue();
+            succeed(command.group(1) + " --yes");
+        });
+        assertThat(cluster.ask("history").lines().toList().getLast()).contains(" none ");
+    }
+
     private void upgrade(String node) throws IOException {
         cluster.stop(node);
         systems.changeVersion(node);
@@ -299,10 +388,14 @@ class UnfitNodeIT {
     }
 
     private void awaitSynchronous(String only) {
+        awaitSynchronous(List.of(only));
+    }
+
+    private void awaitSynchronous(List<String> nodes) {
         cluster.await(
-                only + " is the only synchronous standby",
+                "the synchronous standbys " + nodes,
                 TIMEOUT,
-                now -> now.established().equals(Optional.of(List.of(only))));
+                now -> now.established().equals(Optional.of(nodes)));
     }
 
     private void assertSwitchoverRefused(String node, String subject) {
@@ -316,9 +409,15 @@ class UnfitNodeIT {
     /** Kills the primary's host during writes, and requires that they resume and that no acknowledged row is lost. */
     private void failOver(String primary) throws SQLException {
         assertThat(cluster.status().survivableLosses()).contains(primary);
+        failOver(primary, () -> {});
+    }
+
+    private void failOver(String primary, Runnable operator) throws SQLException {
         InsertLoad load = InsertLoad.start(cluster.jdbcUrl());
         try (load) {
+            cluster.awaitThat("a first write", TIMEOUT, () -> load.count() > 0);
             cluster.network.kill(primary);
+            operator.run();
             cluster.awaitSuccessorOf(primary);
             int before = load.count();
             cluster.awaitThat("writes resume", TIMEOUT, () -> load.count() > before);
@@ -346,6 +445,9 @@ class UnfitNodeIT {
                 TIMEOUT,
                 now -> now.isHealthy(2) && isSharedByAll(now, UNFIT_LIBRARY) && isSharedByAll(now, UNFIT_COLLATION));
         assertThat(status.survivableLosses()).containsExactlyInAnyOrderElementsOf(NAMES);
+        assertThat(run("check --nagios primary").exitCode())
+                .as("a new sort order is critical")
+                .isEqualTo(2);
         succeed("wait --for healthy --timeout 30s");
     }
 
@@ -358,7 +460,9 @@ class UnfitNodeIT {
         cluster.await(
                 "a healthy cluster without a problem",
                 TIMEOUT,
-                now -> now.isHealthy(2) && now.problems().isEmpty());
+                now -> now.isHealthy(2)
+                        && now.problems().size()
+                                == now.problemsWith(WAL_DISCARDED).size());
         ObservedCluster.awaitHealthy(this::run, TIMEOUT, cluster::describe);
         needsRepair = false;
     }

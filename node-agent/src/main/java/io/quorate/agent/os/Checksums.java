@@ -70,6 +70,7 @@ public final class Checksums {
             "clients.conf",
             "cloning.txt",
             "epoch.conf",
+            "fitness",
             "floors.conf",
             "flushed_wal",
             "former_slots.txt",

@@ -3,6 +3,7 @@ package io.quorate.agent.simulation;
 import io.quorate.agent.core.observation.ServerObservation;
 import io.quorate.agent.core.observation.UpstreamAnswer;
 import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.FitnessSteps;
 import io.quorate.agent.core.server.PortProber;
 import io.quorate.agent.core.server.PostgresServer;
 import io.quorate.agent.core.server.Promoted;
@@ -44,6 +45,11 @@ public class ServerWrapper implements PostgresServer {
     @Override
     public Optional<RestartSteps> restartSteps() {
         return real.restartSteps();
+    }
+
+    @Override
+    public Optional<FitnessSteps> fitnessSteps() {
+        return real.fitnessSteps();
     }
 
     @Override

@@ -115,6 +115,7 @@ public final class SimAgent {
     }
 
     void start() {
+        host.postgres().fitness.agentStarted();
         loop.begin();
         process.after(dice.millis(0, 50), this::tick);
         process.after(dice.millis(0, 500), this::report);
@@ -241,6 +242,7 @@ public final class SimAgent {
                         .and(List.of(cause.issue("simulated")))
                         .withFitness(WITHOUT_SESSIONS))
                 .or(this::lostVolumes)
+                .or(host.postgres().fitness::report)
                 .or(latencies::measure);
         status.ifPresent(own -> pace.sent(withHealth(own), host.clock().nanoTime()));
         status.map(own -> withHealth(own).withSequence(++sequence))

@@ -31,6 +31,7 @@ final class SimPostgres {
     private SimProcess simProcess;
     private ServerProcess process = ServerProcess.DOWN;
     private Optional<Long> postmaster = Optional.empty();
+    final SimFitness fitness = new SimFitness();
     private boolean admitsClients;
     private boolean isHung;
     private boolean writesHang;

@@ -7,6 +7,7 @@ import io.quorate.agent.core.observation.UpstreamAnswer;
 import io.quorate.agent.core.observation.UpstreamAnswer.Verdict;
 import io.quorate.agent.core.observation.VolumeState;
 import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.FitnessSteps;
 import io.quorate.agent.core.server.PostgresServer;
 import io.quorate.agent.core.server.PromiseInMemory;
 import io.quorate.agent.core.server.Promoted;
@@ -149,9 +150,18 @@ public final class SimServerPort implements PostgresServer {
                     serverOf(upstream),
                     upstream.epoch(),
                     Optional.of(upstream.epoch()).filter(name -> !upstream.isSource()));
-            server.admitClients();
+            if (server.fitness.areReadsWithheld) {
+                server.refuseClients();
+            } else {
+                server.admitClients();
+            }
             return ActionResult.done();
         });
+    }
+
+    @Override
+    public Optional<FitnessSteps> fitnessSteps() {
+        return server.fitness.sortOrder.map(_ -> server.fitness);
     }
 
     @Override

@@ -216,7 +216,10 @@ public final class StatusAnswer {
                 .setMember(MemberCodec.toProto(member))
                 .setReachable(view.isReachable(member.id()))
                 .setLeftAsynchronous(SiteProblems.isLeftAsynchronous(view, member))
-                .setUnfit(Unfitness.in(view).isLessFit(member.id()))
+                .setUnfit(Unfitness.in(view).isLessFit(member.id())
+                        || view.fresh(member.id())
+                                .filter(NodeStatus::isExcluded)
+                                .isPresent())
                 .setInMaintenance(isInMaintenance(view, member.id()));
         view.seen(member.id())
                 .ifPresent(seen -> message.setStatus(NodeStatusCodec.encode(seen.status()).toBuilder()

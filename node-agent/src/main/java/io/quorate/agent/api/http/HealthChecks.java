@@ -27,7 +27,7 @@ final class HealthChecks {
                     "/standby-leader",
                     "/standby_leader"),
             HealthCheck.of(
-                    "This node is a standby that accepts read-only connections and has all its volumes, and load_balance is not false.",
+                    "This node is a standby that accepts read-only connections, has all its volumes and gives no wrong data, and load_balance is not false.",
                     HealthChecks::isReplica,
                     "/replica"),
             HealthCheck.of(

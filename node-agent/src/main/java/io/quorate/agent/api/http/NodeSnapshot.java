@@ -130,10 +130,11 @@ public record NodeSnapshot(
         return isLoadBalanced && isStandby() && !cannotServeReads();
     }
 
-    /** Returns true if this node accepts no session or lacks a volume, while the primary does not have that defect. */
+    /** Returns true if this node accepts no session or lacks a volume, while the primary does not have that defect, or would give wrong data. */
     boolean cannotServeReads() {
-        return Unfitness.in(view()).beyondPrimary(node()).stream()
-                .anyMatch(defect -> defect.kind().stopsReads());
+        return status().filter(NodeStatus::isExcluded).isPresent()
+                || Unfitness.in(view()).beyondPrimary(node()).stream()
+                        .anyMatch(defect -> defect.kind().stopsReads());
     }
 
     ClusterView view() {

@@ -9,8 +9,8 @@ import java.util.List;
 
 /**
  * Decides whether this node keeps clients from reaching the primary. A server that has not followed a primary since its
- * start rejects clients in pg_hba.conf, because it may have rows that the cluster has discarded. libpq does not try the
- * next host after that error, but it does after a refused connection. The agent needs only the Unix socket.
+ * start rejects clients in pg_hba.conf, because it may have rows that the cluster has discarded. So does one that would
+ * give {@link WrongData}. libpq does not try the next host after that error, but it does after a refused connection. The agent needs only the Unix socket.
  */
 public final class BlockedClients {
     /** A node normally follows or begins its rewind within this time, and then needs no additional restart. */
@@ -18,10 +18,10 @@ public final class BlockedClients {
 
     private BlockedClients() {}
 
-    /** Returns true if the server is in recovery and rejects clients, while another node may be the primary. */
+    /** Returns true if the server is in recovery and rejects clients or must do so, while another node may be the primary. */
     public static boolean areRejected(NodeView view) {
         return view.server().process() == ServerProcess.IN_RECOVERY
-                && !view.server().admitsClients()
+                && (!view.server().admitsClients() || view.memory().exclusion().fromReads())
                 && mayHaveOtherPrimary(view);
     }
 

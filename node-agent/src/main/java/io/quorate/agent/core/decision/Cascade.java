@@ -54,6 +54,9 @@ public record Cascade(ClusterView view, NodeId node) {
         if (status.isEmpty() || status.get().leavesSync() || view.state().isInMaintenance(upstream)) {
             return Optional.of(upstream + " is not streaming, is in maintenance mode, or is being stopped or rebuilt");
         }
+        if (!status.get().admitsClients().orElse(true)) {
+            return Optional.of(upstream + " rejects clients, and therefore closes its PostgreSQL port");
+        }
         if (status.get().replayDelay().isPresent()) {
             return Optional.of(upstream + " has delayed WAL replay");
         }

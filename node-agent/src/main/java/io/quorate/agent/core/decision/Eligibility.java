@@ -180,16 +180,21 @@ public final class Eligibility {
         status.notElectable()
                 .filter(reason -> seen.stream()
                         .noneMatch(obstacle -> obstacle.reportedAs().equals(Optional.of(reason.code()))))
-                .map(reason -> (LostWal.isObstacle(reason) || MissingVolumes.isLoss(reason))
-                                && status.leaseReport()
-                                        .flatMap(LeaseReport::notElectable)
-                                        .isEmpty()
-                        ? Obstacle.waivable(reason.text(), status.node() + " " + reason.text())
-                        : Obstacle.blocking(
-                                reason.text(), status.node() + " " + LegacyText.CANNOT_TAKE_OVER + reason.text()))
+                .flatMap(reason -> status.isExcluded()
+                        ? WrongData.obstacle(view.state(), status.node(), reason)
+                        : Optional.of(reportedObstacle(status, reason)))
                 .ifPresent(all::add);
         all.addAll(seen);
         return all;
+    }
+
+    private static Obstacle reportedObstacle(NodeStatus status, Remark reason) {
+        return (LostWal.isObstacle(reason) || MissingVolumes.isLoss(reason))
+                        && status.leaseReport()
+                                .flatMap(LeaseReport::notElectable)
+                                .isEmpty()
+                ? Obstacle.waivable(reason.text(), status.node() + " " + reason.text())
+                : Obstacle.blocking(reason.text(), status.node() + " " + LegacyText.CANNOT_TAKE_OVER + reason.text());
     }
 
     /**

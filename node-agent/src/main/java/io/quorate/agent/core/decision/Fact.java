@@ -98,11 +98,12 @@ public enum Fact {
     LOGINS_FAIL(Scope.BROKEN_SERVER, "every login has failed for 10 s", (view, sync) -> LoginRules.isRepairDue(view)),
     /**
      * This node holds the current lease but failed to become or remain primary, or its data directory is not the one
-     * that it was elected with, which includes the {@linkplain MissingVolumes#loss loss of a volume's contents}.
+     * that it was elected with, which includes the {@linkplain MissingVolumes#loss loss of a volume's contents}, or it
+     * would give {@link WrongData}.
      */
     FAILED(
             Scope.EVERYBODY,
-            "this node failed as the primary of this epoch, or its data directory is not the one that it was elected with",
+            "this node failed as the primary of this epoch, would give wrong data, or its data directory is not the one that it was elected with",
             (view, sync) -> FactEvaluation.hasFailed(view)),
     HANDOVER_ASKED(
             Scope.HOLDER,
@@ -169,7 +170,12 @@ public enum Fact {
             Scope.STANDBY_PORT,
             "",
             (view, sync) -> view.memory().port() == TcpPort.BLOCKING && BlockedClients.areRejected(view)),
-    PORT_CLOSED(Scope.STANDBY_PORT, "", (view, sync) -> view.memory().port() == TcpPort.CLOSED),
+    /** The server has no TCP port, although it may serve reads. */
+    PORT_CLOSED(
+            Scope.STANDBY_PORT,
+            "",
+            (view, sync) -> view.memory().port() == TcpPort.CLOSED
+                    && !view.memory().exclusion().fromReads()),
     REWIND_TRIED(Scope.OTHER_NODES, "", (view, sync) -> view.memory().rewindTried()),
     REWIND_RESUMABLE(
             Scope.OTHER_NODES_UNFINISHED,
@@ -179,7 +185,8 @@ public enum Fact {
                     && !view.server().awaitsVolume()
                     && (view.server().process() == ServerProcess.DOWN || NodeFactsReader.isRecoveringFromRewind(view))),
     FENCE_STANDS(Scope.EVERYBODY, "", (view, sync) -> view.server().isFenceRaised()),
-    ADMITS_CLIENTS(Scope.HOLDER, "", (view, sync) -> view.server().admitsClients()),
+    /** The server accepts clients. A standby that would give wrong data must reject them instead; see {@link WrongData}. */
+    ADMITS_CLIENTS(Scope.HOLDER, "", (view, sync) -> view.memory().exclusion().isAdmissionDone(view.server())),
     SLOTS_DUE(Scope.HOLDER, "", (view, sync) -> view.memory().slotsAreDue()),
     /** The synchronous standbys in PostgreSQL, or their record in the Raft log, must be updated. */
     SYNC_DUE(Scope.PRIMARY, "", (view, sync) -> sync.isDue()),

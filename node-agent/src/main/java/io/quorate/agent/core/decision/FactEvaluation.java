@@ -111,6 +111,7 @@ final class FactEvaluation {
         boolean isHolder = view.state().lease().map(Lease::holder).equals(Optional.of(view.self()));
         return hasOtherIncarnation(view)
                 || (isHolder && MissingVolumes.loss(view).isPresent())
+                || (isHolder && view.memory().exclusion().fromElection().isPresent())
                 || view.memory()
                         .failedEpoch()
                         .filter(epoch -> epoch.equals(view.state().lastEpoch()))

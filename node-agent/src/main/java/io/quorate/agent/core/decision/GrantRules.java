@@ -46,6 +46,13 @@ final class GrantRules {
         return candidacy
                 .manualFailover()
                 .map(request -> granted(candidacy.choice(), chosen -> {
+                    if (WrongData.needsOnlyConsent(view.cluster(), candidacy, chosen)) {
+                        return elect(
+                                view,
+                                candidacy,
+                                chosen,
+                                ofElection(view.state()).with(Flag.REQUESTED));
+                    }
                     String reason =
                             LegacyText.forcedFailoverReason(chosen.node().name(), request.requestedBy());
                     return grant(
@@ -122,17 +129,18 @@ final class GrantRules {
             return Optional.empty();
         }
         Candidacy candidacy = Candidacy.of(view.cluster());
-        return Optional.of(granted(candidacy.choice(), best -> {
-            List<Promise> promises = candidacy.promisesFor(best);
-            Optional<NodeId> reliedOn = reliance(view.state(), best, promises);
-            return grant(
-                    view,
-                    best.node(),
-                    new Evidence.Promises(promises),
-                    reason(view, best.node()),
-                    ofElection(view.state())
-                            .relyingOn(reliedOn, reliedOn.isPresent() ? List.of() : expectedWal(view.state(), best)));
-        }));
+        return Optional.of(granted(candidacy.choice(), best -> elect(view, candidacy, best, ofElection(view.state()))));
+    }
+
+    private static ClusterAction elect(CoordinatorView view, Candidacy candidacy, Promise winner, ReasonFields fields) {
+        List<Promise> promises = candidacy.promisesFor(winner);
+        Optional<NodeId> reliedOn = reliance(view.state(), winner, promises);
+        return grant(
+                view,
+                winner.node(),
+                new Evidence.Promises(promises),
+                reason(view, winner.node()),
+                fields.relyingOn(reliedOn, reliedOn.isPresent() ? List.of() : expectedWal(view.state(), winner)));
     }
 
     /** An election counts as requested if it ends a switchover whose target was slow. */

@@ -82,8 +82,10 @@ public record Unfitness(Optional<NodeId> primary, Map<NodeId, Fitness> reports) 
 
     /** Returns the selected defects that the node reports, followed by the differences between its platform and the primary's. */
     private List<Defect> defects(NodeId node, Predicate<Defect> counts) {
-        return Stream.concat(of(node).defects().stream().filter(counts), differences(node))
-                .toList();
+        List<Defect> reported = of(node).defects().stream().filter(counts).toList();
+        Stream<Defect> further = differences(of(node), ofPrimary())
+                .filter(difference -> reported.stream().map(Defect::key).noneMatch(difference.key()::equals));
+        return Stream.concat(reported.stream(), further).toList();
     }
 
     private boolean isShared(Defect defect) {
@@ -96,15 +98,14 @@ public record Unfitness(Optional<NodeId> primary, Map<NodeId, Fitness> reports) 
     }
 
     private boolean isAvoidable(Defect defect) {
-        boolean isRefuted =
-                reports.values().stream().anyMatch(other -> other.refuted().contains(defect.key()));
+        boolean isRefuted = reports.values().stream().anyMatch(other -> other.isFreeOf(defect.key()));
         // Every node checks its sessions and its volumes all the time, so those defects need no refutation.
         return isRefuted || defect.kind().stopsReads();
     }
 
-    private Stream<Defect> differences(NodeId node) {
-        Map<Defect.Key, String> expected = ofPrimary().platform();
-        return of(node).platform().entrySet().stream()
+    static Stream<Defect> differences(Fitness node, Fitness ofPrimary) {
+        Map<Defect.Key, String> expected = ofPrimary.platform();
+        return node.platform().entrySet().stream()
                 .filter(own ->
                         !expected.getOrDefault(own.getKey(), own.getValue()).equals(own.getValue()))
                 .map(own -> difference(own.getKey(), own.getValue(), expected.getOrDefault(own.getKey(), "")))

@@ -398,6 +398,9 @@ public final class AgentLoop implements AutoCloseable {
                 renewals.reset();
                 operations.abortIfAbortable();
             }
+            if (catchUp.isDone()) {
+                memory.fitness().update(parts, state, server.get());
+            }
             operations.abortForReinit(memory.view());
             NodeView before = view(state, server.get());
             memory.recordProbes(ports.update(before, sync.probeRequest()));

@@ -82,6 +82,7 @@ final class LoopMemory {
     private final Stopwatch sinceFailedOperation;
     private final Stopwatch sinceFailedEpoch;
     private final RejoinMemory rejoin;
+    private final FitnessWatch fitness = new FitnessWatch();
     private final LoginRepairs loginRepairs;
     private final PostponedHandOver handOver;
     private final UnfinishedRequest unfinished;
@@ -144,6 +145,10 @@ final class LoopMemory {
         return rejoin;
     }
 
+    FitnessWatch fitness() {
+        return fitness;
+    }
+
     LoginRepairs loginRepairs() {
         return loginRepairs;
     }
@@ -187,6 +192,7 @@ final class LoopMemory {
                 rejoin.isDataUnusable(),
                 areSlotsDue(),
                 rejoin.upstreamAnswer(),
+                fitness.exclusion(),
                 port,
                 request,
                 unfinished.isPresent(),
@@ -221,7 +227,8 @@ final class LoopMemory {
     }
 
     void recordPort(boolean isClosed) {
-        boolean isBlocking = rejectingClients.elapsed().compareTo(BlockedClients.LIMIT) > 0;
+        boolean isBlocking =
+                fitness.exclusion().fromReads() || rejectingClients.elapsed().compareTo(BlockedClients.LIMIT) > 0;
         port = isClosed ? TcpPort.CLOSED : isBlocking ? TcpPort.BLOCKING : TcpPort.OPEN;
     }
 

@@ -155,8 +155,7 @@ final class NodeActions {
             case RELOAD -> reload();
             case RESTART -> restart(view);
             case STOP_FOR_REPAIR -> stopForRepair(view);
-            case ADMIT_CLIENTS ->
-                run(OperationCode.ACCEPT_CONNECTIONS.operation(), true, () -> server.admitClients(SHORT));
+            case ADMIT_CLIENTS -> admitClients(view);
             case REFUSE_CLIENTS -> refuseClients();
             case KEEP_SLOTS -> reconcileSlots(view);
             case CLOSE_PORT ->
@@ -169,6 +168,17 @@ final class NodeActions {
             case RESTORE ->
                 run(RESTORING, false, requests.restoring(), done -> requests.complete(ActionResult.done(List.of())));
         };
+    }
+
+    /** A primary that has started without recovery is first judged here. If it would give wrong data, it stops, and releases the lease. */
+    private boolean admitClients(NodeView view) {
+        PostgresServer server = parts.server();
+        return view.memory().exclusion().fromElection().isPresent()
+                ? run(RESTARTING, false, () -> server.stopFast(START))
+                : run(
+                        OperationCode.ACCEPT_CONNECTIONS.operation(),
+                        true,
+                        memory.fitness().judgingBefore(() -> server.admitClients(SHORT)));
     }
 
     private static boolean isReadOnly(NodeView view) {
@@ -263,12 +273,13 @@ final class NodeActions {
     }
 
     private boolean start(NodeView view) {
-        Supplier<ActionResult<WalPosition>> fenced = () -> parts.server()
-                .startFenced(
-                        START,
-                        () -> parts.statuses().others().values().stream()
-                                .anyMatch(
-                                        seen -> seen.isFresh() && seen.status().acceptsWrites()));
+        Supplier<ActionResult<WalPosition>> fenced = memory.fitness()
+                .judgingAfter(() -> parts.server()
+                        .startFenced(
+                                START,
+                                () -> parts.statuses().others().values().stream()
+                                        .anyMatch(seen ->
+                                                seen.isFresh() && seen.status().acceptsWrites())));
         boolean isHolder = view.state()
                 .lease()
                 .filter(l -> l.holder().equals(parts.self()))

@@ -350,10 +350,10 @@ final class ServerRequests {
         };
     }
 
-    private static boolean isBack(ServerObservation observation) {
+    private boolean isBack(ServerObservation observation) {
         boolean serves = observation.process() == ServerProcess.PRIMARY
                 || observation.receiver().isStreaming();
-        return serves && observation.admitsClients();
+        return serves && memory.fitness().exclusion().isAdmissionDone(observation);
     }
 
     void complete(ActionResult<List<PendingRestart>> result) {

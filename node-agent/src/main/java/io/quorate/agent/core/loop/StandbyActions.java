@@ -121,7 +121,7 @@ final class StandbyActions {
         return runner.run(
                 OperationCode.FOLLOW.named("following"),
                 false,
-                operations.yielding(afterWalCheck(view, following)),
+                operations.yielding(memory.fitness().judgingBefore(afterWalCheck(view, following))),
                 result -> {
                     if (upstream.isStandby() && result instanceof ActionResult.Failed<Void>) {
                         memory.upstreamFailed();

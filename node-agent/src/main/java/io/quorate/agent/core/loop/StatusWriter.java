@@ -8,6 +8,7 @@ import io.quorate.agent.core.decision.MissingVolumes;
 import io.quorate.agent.core.decision.NodeFacts;
 import io.quorate.agent.core.decision.NodeFactsReader;
 import io.quorate.agent.core.decision.SpareStandbys;
+import io.quorate.agent.core.decision.WrongData;
 import io.quorate.agent.core.decision.sync.SyncWork;
 import io.quorate.agent.core.observation.AdoptionObstacle;
 import io.quorate.agent.core.observation.ElectionPromise;
@@ -287,7 +288,9 @@ final class StatusWriter {
         if (obstacle.isPresent()) {
             return obstacle;
         }
-        return Eligibility.localObstacle(view.server(), view.state()).or(() -> MissingVolumes.loss(view));
+        return Eligibility.localObstacle(view.server(), view.state())
+                .or(() -> MissingVolumes.loss(view))
+                .or(() -> WrongData.remark(view));
     }
 
     private List<Remark> problems(NodeView view, Optional<Remark> notElectable, List<Remark> serverProblems) {

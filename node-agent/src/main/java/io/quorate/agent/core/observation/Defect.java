@@ -29,7 +29,14 @@ public record Defect(Kind kind, String subject, String database, String cause, S
         LIBRARY,
         LOCALE,
         COLLATION,
-        ARCHITECTURE;
+        ARCHITECTURE,
+        /** A time zone that a database or a role names is not installed, so its sessions silently use another. */
+        TIME_ZONE;
+
+        /** Returns true if queries can succeed with a wrong result, instead of failing. */
+        public boolean canGiveWrongData() {
+            return this == VOLUME || this == COLLATION || this == ARCHITECTURE || this == TIME_ZONE;
+        }
 
         /** Returns true if the node cannot serve even the reads that do not touch the subject. */
         public boolean stopsReads() {

@@ -45,6 +45,7 @@ import java.util.Optional;
  *     the server since
  * @param upstreamAnswer the primary's last assessment of this standby's WAL; empty if the standby has streamed or its server
  *     was changed since
+ * @param exclusion what this node must not do, because it would give wrong data
  * @param port the state of the server's TCP port
  * @param request the operator's pending request for the server
  * @param isRequestUnfinished whether this node still has work to do for an operator's request, which a pause allows
@@ -81,6 +82,7 @@ public record NodeMemory(
         boolean isDataUnusable,
         boolean slotsAreDue,
         Optional<UpstreamAnswer> upstreamAnswer,
+        Exclusion exclusion,
         TcpPort port,
         ServerRequest request,
         boolean isRequestUnfinished,

@@ -105,6 +105,13 @@ public record NodeStatus(
         return role == NodeRole.PRIMARY && holdsLease && admitsClients.orElse(false);
     }
 
+    /** Returns true if the node reports that it would give wrong data, and nothing else prevents its election. */
+    public boolean isExcluded() {
+        return notElectable
+                .filter(reason -> reason.code() == ProblemCode.UNFIT_EXCLUDED)
+                .isPresent();
+    }
+
     /**
      * Returns true if the statuses differ only in fields that need no immediate broadcast, such as WAL positions and
      * messages.

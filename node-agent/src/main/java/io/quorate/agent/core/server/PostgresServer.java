@@ -52,6 +52,11 @@ public interface PostgresServer {
         return Optional.empty();
     }
 
+    /** Returns the means to keep this node from giving wrong data, or empty if it has no server. */
+    default Optional<FitnessSteps> fitnessSteps() {
+        return Optional.empty();
+    }
+
     /** Returns the operations that detect lost WAL, or empty if this node has no server. */
     default Optional<WalSteps> walSteps() {
         return Optional.empty();

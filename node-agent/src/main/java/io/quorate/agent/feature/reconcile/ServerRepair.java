@@ -17,7 +17,6 @@ import io.quorate.agent.postgres.datadir.OperationFailed;
 import io.quorate.agent.postgres.monitor.ConfigFileCheck;
 import io.quorate.agent.postgres.monitor.PendingRestarts;
 import io.quorate.agent.postgres.monitor.ProgramCheck;
-import io.quorate.agent.postgres.monitor.ServerHealth;
 import io.quorate.agent.postgres.repair.ClusterRoles;
 import io.quorate.agent.postgres.repair.DebianRegistration;
 import io.quorate.agent.postgres.repair.ExternalPidFile;
@@ -168,11 +167,6 @@ public final class ServerRepair {
         } catch (OperationFailed | NumberFormatException e) {
             throw new IOException("could not read max_connections: " + e.getMessage(), e);
         }
-    }
-
-    /** Creates the health checks of this server, to be run on their own thread. */
-    public ServerHealth health() {
-        return new ServerHealth(context, System::nanoTime);
     }
 
     /** Returns the component for this server's WAL archive, to be used on its own thread. */

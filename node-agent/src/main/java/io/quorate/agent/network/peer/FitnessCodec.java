@@ -31,7 +31,9 @@ final class FitnessCodec {
         fitness.refuted().stream().sorted(ORDER).forEach(key -> message.addRefuted(encode(key)));
         fitness.platform().entrySet().stream()
                 .sorted(Map.Entry.comparingByKey(ORDER))
-                .forEach(entry -> message.addPlatform(encode(entry.getKey()).setDetail(entry.getValue())));
+                .forEach(entry -> message.addPlatform(encode(entry.getKey())
+                        .setDetail(entry.getValue())
+                        .setDatabase(fitness.usedIn().getOrDefault(entry.getKey(), ""))));
         return message.build();
     }
 
@@ -46,7 +48,14 @@ final class FitnessCodec {
     /** Skips the kinds of later versions. */
     static Fitness decode(FitnessFigures message) {
         Map<Defect.Key, String> platform = new HashMap<>();
-        message.getPlatformList().forEach(entry -> key(entry).ifPresent(key -> platform.put(key, entry.getDetail())));
+        Map<Defect.Key, String> usedIn = new HashMap<>();
+        message.getPlatformList()
+                .forEach(entry -> key(entry).ifPresent(key -> {
+                    platform.put(key, entry.getDetail());
+                    if (!entry.getDatabase().isEmpty()) {
+                        usedIn.put(key, entry.getDatabase());
+                    }
+                }));
         return new Fitness(
                 message.getChecked(),
                 message.getDefectsList().stream()
@@ -62,7 +71,8 @@ final class FitnessCodec {
                 message.getRefutedList().stream()
                         .flatMap(found -> key(found).stream())
                         .collect(Collectors.toSet()),
-                platform);
+                platform,
+                usedIn);
     }
 
     private static Optional<Defect.Key> key(FitnessFinding finding) {

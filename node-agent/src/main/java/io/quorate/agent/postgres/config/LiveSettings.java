@@ -63,6 +63,7 @@ public final class LiveSettings {
     private final PromiseFile promise;
     private final LatestClusterState cluster;
     private boolean isSuperuserReserved;
+    private volatile boolean areReadsWithheld;
 
     LiveSettings(
             ServerConfig settings,
@@ -286,6 +287,15 @@ public final class LiveSettings {
     public synchronized void reserveSuperuser(boolean isReserved) throws IOException, OperationFailed {
         isSuperuserReserved = isReserved;
         var _ = refreshAdmission();
+    }
+
+    /** Determines whether a standby rejects clients although it follows a primary. Changes no file, and never blocks. */
+    public void withholdReads(boolean isWithheld) {
+        areReadsWithheld = isWithheld;
+    }
+
+    public boolean areReadsWithheld() {
+        return areReadsWithheld;
     }
 
     /** Returns true if the server was last configured to accept clients. */

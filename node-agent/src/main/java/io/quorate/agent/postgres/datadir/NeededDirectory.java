@@ -12,6 +12,7 @@ import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -60,6 +61,33 @@ public record NeededDirectory(String purpose, Path path) {
                             : each);
         }
         return followed;
+    }
+
+    /** Lists the tablespaces in which a relation has a file, other than a temporary one. Blocks while a volume hangs. */
+    public static List<NeededDirectory> tablespacesWithRelations(Path data) throws IOException {
+        List<NeededDirectory> used = new ArrayList<>();
+        for (Map.Entry<String, Path> volume : DataVolumes.of(data).entrySet()) {
+            NeededDirectory each =
+                    new NeededDirectory(volume.getKey(), volume.getValue().normalize());
+            if (each.tablespaceOid().isPresent() && hasEntry(each.path, List.of("PG_*", "[0-9]*", "[0-9]*"))) {
+                used.add(each);
+            }
+        }
+        return used;
+    }
+
+    /** Returns true if a path below the directory matches the patterns, one for each level. What cannot be read shows nothing. */
+    private static boolean hasEntry(Path directory, List<String> levels) throws IOException {
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, levels.getFirst())) {
+            for (Path entry : entries) {
+                if (levels.size() == 1 || hasEntry(entry, levels.subList(1, levels.size()))) {
+                    return true;
+                }
+            }
+            return false;
+        } catch (FileSystemException | DirectoryIteratorException unreadable) {
+            return false;
+        }
     }
 
     public boolean isData() {

@@ -225,6 +225,11 @@ public record ServerFiles(Path data, Path state) {
         return logDirectory().resolve("postgresql.log");
     }
 
+    /** Returns the file with what this node remembers about the hosts of the cluster. */
+    public Path fitness() {
+        return state.resolve("fitness");
+    }
+
     /** Returns the record of the mount points that the data needs. */
     public Path volumes() {
         return state.resolve("volumes");

@@ -16,7 +16,7 @@ import java.util.Set;
  * The databases that allow connections, as the shared catalogs show them. Closed and invalid databases are left out.
  *
  * @param busy the OIDs of the databases in which a new session could wait for a lock, or take one of the last connections
- * @param configuration changes when the configuration is reloaded, or when a role or a database gets another library parameter
+ * @param configuration changes when the configuration is reloaded, or when a role or a database gets another library parameter or time zone
  */
 record DatabaseList(List<Database> databases, Set<String> busy, String configuration) {
 
@@ -29,7 +29,7 @@ record DatabaseList(List<Database> databases, Set<String> busy, String configura
                     + " + COALESCE(current_setting('reserved_connections', true), '0')::int"
                     + " + " + FREE_CONNECTIONS + " > current_setting('max_connections')::int,"
                     + " concat(pg_conf_load_time(), (SELECT sum(hashtext(line)) FROM pg_db_role_setting, unnest(setconfig) line"
-                    + " WHERE split_part(line, '=', 1) LIKE '%librar%'))";
+                    + " WHERE split_part(line, '=', 1) ~* 'librar|^timezone$'))";
 
     /**
      * Queries the databases that a command has locked, or whose system catalogs it has locked. A login would wait for those locks before

@@ -3,13 +3,14 @@ package io.quorate.agent.postgres.fitness;
 import io.quorate.agent.core.observation.Defect;
 import io.quorate.agent.core.observation.Defect.Kind;
 import io.quorate.agent.core.observation.Fitness;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** Compares what the databases need with what the host has. Each cause gives one defect, which names the first database added. */
 final class Findings {
@@ -23,7 +24,11 @@ final class Findings {
     private final Map<Defect.Key, Set<String>> affected = new HashMap<>();
     private final Set<Defect.Key> satisfied = new HashSet<>();
     private final Set<Defect.Key> undecided = new HashSet<>();
-    private final Map<String, String> versions = new TreeMap<>();
+    private final Map<Defect.Key, String> platform = new HashMap<>();
+    private final Map<Defect.Key, String> usedIn = new HashMap<>();
+
+    /** A database that uses each collation whose version is known. */
+    private final Map<SortLocale, String> users = new HashMap<>();
 
     /** Creates an empty result, given the fault of each needed file that has one. */
     Findings(HostLocales locales, Map<NeededFile, String> fileFaults) {
@@ -33,6 +38,22 @@ final class Findings {
 
     void add(ServerNeeds server) {
         server.users().forEach((file, user) -> addFile(file, "", user));
+    }
+
+    void add(TimeZones zones) {
+        zones.users().forEach((zone, user) -> {
+            Defect.Key key = new Defect.Key(Kind.TIME_ZONE, zone);
+            if (zones.missing().contains(zone)) {
+                add(new Defect(
+                        Kind.TIME_ZONE,
+                        zone,
+                        "",
+                        "time zone \"" + zone + "\", which " + user + " uses, is not installed",
+                        "install it on this node (the package tzdata or tzdata-legacy), or set another time zone"));
+            } else if (satisfied.add(key) && platform.size() < Fitness.MAX_DEFECTS) {
+                platform.put(key, Fitness.PRESENT);
+            }
+        });
     }
 
     void add(DatabaseState state) {
@@ -97,7 +118,7 @@ final class Findings {
                                 : "install the locale on this node (locale-gen, or the package glibc-langpack), and restart the node"));
     }
 
-    /** A stale collation is also part of the platform, because two nodes that both differ from the record can differ from each other. */
+    /** Every collation is part of the platform, because the recorded version does not show which sort order the primary writes. */
     private void addCollation(Needs.Collation collation, String database) {
         SortLocale locale = collation.locale();
         addLocale(locale, database);
@@ -105,11 +126,11 @@ final class Findings {
         if (actual.isEmpty()) {
             return;
         }
+        users.putIfAbsent(locale, database);
         if (actual.equals(collation.version())) {
             satisfied.add(new Defect.Key(Kind.COLLATION, locale.subject()));
             return;
         }
-        versions.put(locale.subject(), actual.get());
         collation
                 .version()
                 .ifPresent(recorded -> add(new Defect(
@@ -146,13 +167,20 @@ final class Findings {
     }
 
     Fitness toFitness(boolean isChecked, Set<Defect.Key> refuted, Optional<String> architecture) {
-        Map<Defect.Key, String> platform = new HashMap<>();
         architecture.ifPresent(name -> platform.put(ARCHITECTURE, name));
-        versions.entrySet().stream()
-                .limit(Fitness.MAX_DEFECTS)
-                .forEach(entry -> platform.put(new Defect.Key(Kind.COLLATION, entry.getKey()), entry.getValue()));
+        // The collations of one library change together, so some of each suffice.
+        for (List<SortLocale> ofLibrary : users.keySet().stream()
+                .sorted(Comparator.comparing(SortLocale::name))
+                .collect(Collectors.partitioningBy(SortLocale::isIcu))
+                .values()) {
+            ofLibrary.stream().limit(Fitness.MAX_DEFECTS).forEach(locale -> {
+                Defect.Key key = new Defect.Key(Kind.COLLATION, locale.subject());
+                locales.version(locale).ifPresent(version -> platform.put(key, version));
+                usedIn.put(key, users.get(locale));
+            });
+        }
         List<Defect> all = defects.values().stream().map(this::withCount).toList();
-        return new Fitness(isChecked, all, refuted, platform);
+        return new Fitness(isChecked, all, refuted, platform, usedIn);
     }
 
     private Defect withCount(Defect defect) {

@@ -23,6 +23,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,6 +39,8 @@ public final class FitnessCheck {
 
     /** The age at which the needs are read again. With 20 databases, a new extension is then found within 5 minutes. */
     private static final Duration MAX_AGE = Duration.ofMinutes(2);
+
+    private static final int JUDGING_PASSES = 3;
 
     private static final Duration LISTING_LIMIT = Duration.ofSeconds(2);
     private static final List<Path> LOCALE_FILES =
@@ -55,6 +59,7 @@ public final class FitnessCheck {
     private Optional<Installation> installation = Optional.empty();
     private Optional<SortLocale> localeOfUsualLogin = Optional.empty();
     private ServerNeeds serverNeeds = ServerNeeds.NONE;
+    private TimeZones timeZones = TimeZones.NONE;
     private Map<NeededFile, String> fileFaults = new HashMap<>();
     private List<Defect> missingLinks = List.of();
     private Set<String> defective = Set.of();
@@ -69,6 +74,8 @@ public final class FitnessCheck {
 
     private volatile Fitness latest = Fitness.UNKNOWN;
     private volatile boolean areAllDatabasesInaccessible;
+    private volatile Set<String> databasesWithCollations = Set.of();
+    private volatile String judgedRun = "";
 
     /** Creates the check, which reports the outcome of each of its logins to the given {@link LoginCheck}. */
     public FitnessCheck(ServerContext context, LongSupplier nanoTime, LoginCheck logins) {
@@ -84,7 +91,50 @@ public final class FitnessCheck {
         Fitness found = latest;
         Set<Defect.Key> refuted = new HashSet<>(found.refuted());
         refuted.retainAll(reported.stream().map(Defect::key).toList());
-        return new Fitness(found.isChecked(), found.defects(), refuted, found.platform());
+        return new Fitness(found.isChecked(), found.defects(), refuted, found.platform(), found.usedIn());
+    }
+
+    /** Names the databases that a started server visits first, because they show its version of each collation. May be called from any thread. */
+    public void visitFirst(Set<String> databases) {
+        databasesWithCollations = databases;
+    }
+
+    /** Returns true if {@link #judge} has nothing left to do for this run of the server. May be called from any thread. */
+    public boolean isJudged(String server) {
+        return server.equals(judgedRun);
+    }
+
+    /** Determines the platform of the server with as few visits as possible, because clients or an election are waiting. */
+    public void judge(String server, BooleanSupplier mayContinue) throws IOException, InterruptedException {
+        observe(server);
+        for (int i = 0; i < JUDGING_PASSES && !isJudged(server) && mayContinue.getAsBoolean(); i++) {
+            if (beginPass()) {
+                visit(neededForPlatform(), mayContinue);
+            }
+            publish();
+        }
+    }
+
+    /** Records that no operation is to wait for this run of the server again, even if it could not be judged. May be called from any thread. */
+    public void endJudging(String server) {
+        judgedRun = server;
+    }
+
+    /** Returns the unvisited databases that are known to use a collation, and one more for each default collation that is left. */
+    private List<DatabaseState> neededForPlatform() {
+        Set<String> named = databasesWithCollations;
+        Predicate<DatabaseState> isVisited = state -> state.isConcludedSince(firstPassOfServer);
+        Predicate<DatabaseState> isNamed =
+                state -> named.contains(state.database().name());
+        Set<SortLocale> covered = states.values().stream()
+                .filter(isVisited.or(isNamed.and(DatabaseState::mayBeVisited)))
+                .map(state -> state.database().locale())
+                .collect(Collectors.toCollection(HashSet::new));
+        return states.values().stream()
+                .filter(isVisited.negate().and(DatabaseState::mayBeVisited))
+                .filter(isNamed.or(state -> !state.database().locale().isC()
+                        && covered.add(state.database().locale())))
+                .toList();
     }
 
     /** Returns true if every database has a defect that makes its logins fail. */
@@ -101,6 +151,10 @@ public final class FitnessCheck {
     public boolean run(String server, List<Defect> reported) throws IOException, InterruptedException {
         observe(server);
         boolean hasNewReports = others.update(reported, pass + 1);
+        if (hasNewReports) {
+            // The other node may be the first to notice a change that this host has too.
+            configuration = "";
+        }
         long now = nanoTime.getAsLong();
         boolean isTurn = plan.beginTurn(now);
         if (isTurn || hasNewReports || (isListed && plan.hasUrgentWork(states.values()))) {
@@ -137,7 +191,7 @@ public final class FitnessCheck {
             configuration = "";
             plan = new VisitPlan(nanoTime.getAsLong());
             states.values().forEach(this::requestVisit);
-            latest = new Fitness(false, latest.defects(), latest.refuted(), latest.platform());
+            latest = latest.unchecked();
         }
     }
 
@@ -168,10 +222,11 @@ public final class FitnessCheck {
             return false;
         }
         checkNewFiles(serverNeeds.users().keySet());
+        List<DatabaseState> first = neededForPlatform();
         for (DatabaseState state : states.values()) {
             boolean hasUnconfirmedFault = fileFaults.keySet().stream().anyMatch(state::isUnconfirmed);
             boolean isReported = others.awaitsVisitTo(state);
-            if ((hasUnconfirmedFault || isReported) && !state.wasInconclusive()) {
+            if ((hasUnconfirmedFault || isReported || first.contains(state)) && !state.wasInconclusive()) {
                 state.request(Urgency.INDICATED);
             }
         }
@@ -182,12 +237,13 @@ public final class FitnessCheck {
         long now = nanoTime.getAsLong();
         boolean hasFault = serverNeeds.users().keySet().stream().anyMatch(fileFaults::containsKey);
         boolean isOld = now - serverNeedsReadAt >= MAX_AGE.toNanos();
-        if (hasFault || isOld || !loaded.equals(configuration)) {
+        if (hasFault || !timeZones.missing().isEmpty() || isOld || !loaded.equals(configuration)) {
             ServerNeeds found = ServerNeeds.read(context, session, installation.orElseThrow());
             if (!found.path().equals(serverNeeds.path())) {
                 states.values().forEach(this::requestVisit);
             }
             serverNeeds = found;
+            timeZones = TimeZones.read(session);
             serverNeedsReadAt = now;
             configuration = loaded;
         }
@@ -290,6 +346,7 @@ public final class FitnessCheck {
     private void publish() throws IOException, InterruptedException {
         Findings findings = new Findings(locales, fileFaults);
         findings.add(serverNeeds);
+        findings.add(timeZones);
         states.values().forEach(findings::add);
         localeOfUsualLogin.ifPresent(locale -> findings.addLocale(locale, UpstreamConfig.DATABASE));
 
@@ -314,6 +371,9 @@ public final class FitnessCheck {
                 isListed && states.values().stream().allMatch(state -> state.isConcludedSince(firstPassOfServer));
         latest = findings.toFitness(isChecked, refuted, installation.flatMap(Installation::architecture))
                 .and(missingLinks);
+        if (isListed && neededForPlatform().isEmpty()) {
+            judgedRun = serverRun;
+        }
         areAllDatabasesInaccessible = localeOfUsualLogin.isPresent()
                 || (!states.isEmpty() && states.values().stream().allMatch(this::rejectsLogins));
     }

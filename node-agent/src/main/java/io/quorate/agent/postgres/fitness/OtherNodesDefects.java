@@ -10,8 +10,12 @@ import java.util.Set;
 /** Tracks the defects that other nodes report, so that this node checks each of them once. This class is not thread-safe. */
 final class OtherNodesDefects {
 
-    private static final Set<Defect.Kind> REFUTABLE =
-            Set.of(Defect.Kind.DATABASE, Defect.Kind.LIBRARY, Defect.Kind.LOCALE, Defect.Kind.COLLATION);
+    private static final Set<Defect.Kind> REFUTABLE = Set.of(
+            Defect.Kind.DATABASE,
+            Defect.Kind.LIBRARY,
+            Defect.Kind.LOCALE,
+            Defect.Kind.COLLATION,
+            Defect.Kind.TIME_ZONE);
 
     private record Report(Defect.Key key, String database) {}
 

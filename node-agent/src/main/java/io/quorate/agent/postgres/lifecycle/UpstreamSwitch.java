@@ -95,9 +95,10 @@ public final class UpstreamSwitch {
                 new ReplicationTimeouts(context).skipZeroFilling();
             }
             ClientAdmission admission = new ClientAdmission(context);
+            boolean isWithheld = context.live().areReadsWithheld();
             try {
                 // Use the same reload, so that a client that sees the standby streaming can also connect.
-                hasChanged |= admission.write(session, observation);
+                hasChanged |= !isWithheld && admission.write(session, observation);
             } finally {
                 // Reload even if the pg_hba.conf rules cannot be read, because writes may be waiting for this standby.
                 if (hasChanged || !isInEffect(observation, upstream)) {
@@ -105,7 +106,12 @@ public final class UpstreamSwitch {
                 }
                 StandbySlots.dropIdle(session);
             }
-            admission.requireReadable(session, deadline);
+            if (!isWithheld) {
+                admission.requireReadable(session, deadline);
+            } else if (observation.admitsClients()) {
+                // A session that cannot be terminated ends with the restart that closes the TCP port.
+                var _ = admission.refuse(session, deadline);
+            }
             return record;
         }
     }

@@ -5,6 +5,7 @@ import io.quorate.agent.core.observation.ServerObservation;
 import io.quorate.agent.core.observation.ServerProcess;
 import io.quorate.agent.core.observation.UpstreamAnswer;
 import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.FitnessSteps;
 import io.quorate.agent.core.server.PortProber;
 import io.quorate.agent.core.server.PostgresServer;
 import io.quorate.agent.core.server.Promoted;
@@ -44,7 +45,9 @@ import io.quorate.agent.postgres.lifecycle.UpstreamProbe;
 import io.quorate.agent.postgres.lifecycle.UpstreamSwitch;
 import io.quorate.agent.postgres.lifecycle.WalReceiverStop;
 import io.quorate.agent.postgres.monitor.DataDirectoryOwnership;
+import io.quorate.agent.postgres.monitor.LocalFitnessSteps;
 import io.quorate.agent.postgres.monitor.ProgramCheck;
+import io.quorate.agent.postgres.monitor.ServerHealth;
 import io.quorate.agent.postgres.monitor.ServerObserver;
 import io.quorate.agent.postgres.monitor.ServerStatisticsQuery;
 import io.quorate.agent.postgres.progress.Checkpoints;
@@ -95,6 +98,8 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     private final Rebuilds rebuilds;
     private final UndecidedRelations undecidedRelations;
     private final ArchiveCatchUp catchUp;
+    private final ServerHealth health;
+    private final FitnessSteps fitness;
     private final AtomicBoolean isPreparingReplacement = new AtomicBoolean();
 
     /** True once it is certain that no program of an earlier agent or an earlier operation is still running. */
@@ -131,6 +136,13 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
         this.waits = new CommitWaits(context);
         this.checkpoints = new Checkpoints(context);
         this.standbyUpgrade = new StandbyUpgrade(context, own::requireOwned);
+        this.health = new ServerHealth(context, System::nanoTime);
+        this.fitness = new LocalFitnessSteps(context, health);
+    }
+
+    /** Returns the health checks of this server. The caller runs them on their own thread, and closes them. */
+    public ServerHealth health() {
+        return health;
     }
 
     public StandbyUpgrade standbyUpgrade() {
@@ -190,6 +202,11 @@ public final class LocalPostgresServer implements PostgresServer, AutoCloseable 
     @Override
     public Optional<RejoinSteps> rejoinSteps() {
         return Optional.of(new LocalRejoinSteps(context, this::beginChange, undecidedRelations, () -> isPortClosed));
+    }
+
+    @Override
+    public Optional<FitnessSteps> fitnessSteps() {
+        return Optional.of(fitness);
     }
 
     @Override

@@ -24,6 +24,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeoutException;
@@ -132,8 +133,15 @@ public final class ServerHealth implements AutoCloseable {
     }
 
     private boolean checkFitness() throws IOException, InterruptedException {
-        Optional<String> server = serverToVisit();
+        // The server may have been restarted and judged since the last poll.
+        Optional<String> server = serverRun.isPresent() || isInMaintenance() ? runningServer() : Optional.empty();
         if (server.isEmpty()) {
+            return true;
+        }
+        if (isInMaintenance()) {
+            // An operator may start the server after a system upgrade, and /replica must then fail.
+            fitness.judge(server.get(), () -> true);
+            fitness.endJudging(server.get());
             return true;
         }
         boolean isIdle = fitness.run(server.get(), reportedDefects);
@@ -143,11 +151,14 @@ public final class ServerHealth implements AutoCloseable {
     }
 
     private Optional<String> serverToVisit() {
-        boolean isInMaintenance = context.cluster()
+        return isInMaintenance() ? Optional.empty() : serverRun;
+    }
+
+    private boolean isInMaintenance() {
+        return context.cluster()
                 .get()
                 .filter(state -> state.isInMaintenance(context.settings().node()))
                 .isPresent();
-        return isInMaintenance ? Optional.empty() : serverRun;
     }
 
     /**
@@ -156,13 +167,39 @@ public final class ServerHealth implements AutoCloseable {
      */
     public Fitness recheckFitness(Duration limit) throws InterruptedException {
         Deadline deadline = Deadline.in(limit);
-        FutureTask<Boolean> round = new FutureTask<>(() -> {
+        awaitVisits(deadline, () -> {
             Optional<String> server = serverToVisit();
             if (server.isPresent()) {
                 fitness.runRound(
                         server.get(),
                         () -> !deadline.hasPassed() && serverToVisit().equals(server));
             }
+        });
+        return report().fitness();
+    }
+
+    /** Determines the platform of the running server, once after each start. May be called from any thread except the control loop. */
+    void judgeFitness(Duration limit) throws IOException, InterruptedException {
+        Optional<String> server = runningServer().filter(run -> !fitness.isJudged(run));
+        if (server.isPresent()) {
+            Deadline deadline = Deadline.in(limit);
+            awaitVisits(deadline, () -> fitness.judge(server.get(), () -> !deadline.hasPassed()));
+            fitness.endJudging(server.get());
+        }
+    }
+
+    void visitFirst(Set<String> databases) {
+        fitness.visitFirst(databases);
+    }
+
+    /** Returns the findings about the data and the volumes. Never blocks. */
+    Fitness fitnessOfData() {
+        return fitness.latest(reportedDefects).and(volumes.defects()).and(volumes.usedTablespaces());
+    }
+
+    private void awaitVisits(Deadline deadline, TaskRunner.Action visits) throws InterruptedException {
+        FutureTask<Boolean> round = new FutureTask<>(() -> {
+            visits.run();
             return true;
         });
         try {
@@ -172,7 +209,6 @@ public final class ServerHealth implements AutoCloseable {
         } catch (ExecutionException e) {
             LOG.atWarn().log("could not check whether this node can serve its data: {}", String.valueOf(e.getCause()));
         }
-        return report().fitness();
     }
 
     /** Returns true if nothing needs to be followed closely. Must be called by the polling thread. */
@@ -250,9 +286,7 @@ public final class ServerHealth implements AutoCloseable {
     public HealthReport report() {
         Result result = latest;
         HealthReport report = withInaccessibleDatabases(result.report()
-                        .withFitness(fitness.latest(reportedDefects)
-                                .and(logins.defects())
-                                .and(volumes.defects()))
+                        .withFitness(fitnessOfData().and(logins.defects()))
                         .and(logins.issues()))
                 .and(lowSpace)
                 .and(damaged)

@@ -1,6 +1,7 @@
 package io.quorate.agent.postgres.monitor;
 
 import io.quorate.agent.core.observation.Defect;
+import io.quorate.agent.core.observation.Fitness;
 import io.quorate.agent.core.server.Upstream;
 import io.quorate.agent.postgres.config.ServerContext;
 import io.quorate.agent.postgres.datadir.Deadline;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,6 +39,7 @@ final class VolumeMonitor {
     private final ServerContext context;
     private final LongSupplier nanoTime;
     private long nextCheck;
+    private volatile Map<Defect.Key, String> usedTablespaces = Map.of();
 
     VolumeMonitor(ServerContext context, LongSupplier nanoTime) {
         this.context = context;
@@ -54,11 +57,35 @@ final class VolumeMonitor {
                 context.volumes().noteRunning();
             }
             context.volumes().check();
+            findUsedTablespaces();
             findDroppedTablespaces();
         } catch (IOException | UncheckedIOException | SQLException | OperationFailed e) {
             LOG.atDebug().setCause(e).log("could not determine whether a missing tablespace is still needed");
         }
         nextCheck = nanoTime.getAsLong() + INTERVAL.toNanos();
+    }
+
+    /** Publishes each tablespace under the subjects of both defects that another node can have: a missing directory and a missing link. */
+    private void findUsedTablespaces() throws IOException {
+        Map<Defect.Key, String> used = new HashMap<>();
+        for (NeededDirectory tablespace :
+                NeededDirectory.tablespacesWithRelations(context.files().data())) {
+            for (String subject : List.of(
+                    subject(tablespace),
+                    "pg_tblspc/" + tablespace.tablespaceOid().orElseThrow())) {
+                used.put(new Defect.Key(Defect.Kind.VOLUME, subject), Fitness.PRESENT);
+            }
+        }
+        usedTablespaces = used;
+    }
+
+    /** Returns the tablespaces that hold a relation on this node, as a part of {@link Fitness#platform}. Never blocks. */
+    Map<Defect.Key, String> usedTablespaces() {
+        return usedTablespaces;
+    }
+
+    private static String subject(NeededDirectory directory) {
+        return CloneLayout.original(directory.path()).toString();
     }
 
     /** Asks the primary, because this node keeps its link to a tablespace until it has replayed the drop. */
@@ -125,8 +152,7 @@ final class VolumeMonitor {
             case REPLACED, REMOVED -> directory.purpose();
             case UNMOUNTED, UNREADABLE, UNKNOWN -> "";
         };
-        return new Defect(
-                Defect.Kind.VOLUME, CloneLayout.original(directory.path()).toString(), "", cause, repair, lost);
+        return new Defect(Defect.Kind.VOLUME, subject(directory), "", cause, repair, lost);
     }
 
     private static String describe(NeededDirectory directory) {

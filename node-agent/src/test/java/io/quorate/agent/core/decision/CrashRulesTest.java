@@ -11,6 +11,7 @@ import io.quorate.agent.core.observation.CrashHistory;
 import io.quorate.agent.core.observation.CrashPolicy;
 import io.quorate.agent.core.observation.CrashPolicy.Action;
 import io.quorate.agent.core.observation.DetectorResult;
+import io.quorate.agent.core.observation.Exclusion;
 import io.quorate.agent.core.observation.GuardView;
 import io.quorate.agent.core.observation.LeaseView;
 import io.quorate.agent.core.observation.LoginRepair;
@@ -198,6 +199,7 @@ class CrashRulesTest {
                 false,
                 false,
                 Optional.empty(),
+                Exclusion.NONE,
                 TcpPort.OPEN,
                 ServerRequest.NONE,
                 false,

@@ -180,7 +180,11 @@ public final class StatusBuilder {
     }
 
     public StatusBuilder notElectable(String why) {
-        notElectable = Optional.of(LegacyText.remark(why));
+        return notElectable(LegacyText.remark(why));
+    }
+
+    public StatusBuilder notElectable(Remark why) {
+        notElectable = Optional.of(why);
         return this;
     }
 

@@ -11,13 +11,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.agent.core.observation.Defect;
 import io.quorate.agent.core.observation.Fitness;
 import io.quorate.agent.core.observation.Fitness.Verdict;
+import io.quorate.agent.core.observation.FitnessMemory;
 import io.quorate.agent.core.observation.HealthCondition;
+import io.quorate.agent.core.server.FitnessSteps;
 import io.quorate.agent.postgres.datadir.Deadline;
 import io.quorate.agent.postgres.local.TakenConnections;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.agent.postgres.local.TestServers;
 import io.quorate.agent.postgres.monitor.ServerHealth;
 import io.quorate.agent.postgres.session.ServerSession;
+import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.needs.Requires;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -27,6 +30,9 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
@@ -287,6 +293,71 @@ class FitnessCheckIT {
     }
 
     @Test
+    void a_tablespace_is_part_of_the_platform_once_it_holds_a_relation() throws IOException {
+        Path location = servers.root().resolve("tablespace");
+        TestServers.makeDirectory(location);
+        a.execute("CREATE TABLESPACE fast LOCATION '" + location + "'");
+        Defect.Key key = new Defect.Key(Defect.Kind.VOLUME, location.toString());
+        var _ = after(6);
+        assertThat(after(6).isFreeOf(key)).isFalse();
+
+        a.execute("CREATE TABLE on_fast (id int) TABLESPACE fast");
+        assertThat(after(1).isFreeOf(key)).isTrue();
+    }
+
+    @Test
+    void a_time_zone_that_a_role_or_a_database_names_must_be_installed() {
+        a.execute("CREATE ROLE clerk; ALTER ROLE clerk SET timezone = 'Asia/Tokyo'");
+        a.execute("ALTER DATABASE appdb SET TIME ZONE -7");
+        assertFitAfter(11);
+        assertThat(after(0).isFreeOf(new Defect.Key(Defect.Kind.TIME_ZONE, "Asia/Tokyo")))
+                .isTrue();
+
+        a.execute(
+                "UPDATE pg_db_role_setting SET setconfig = '{TimeZone=Asia/Atlantis}' WHERE setrole = 'clerk'::regrole");
+        assertThat(onlyDefectAfter(11, Defect.Kind.TIME_ZONE, "Asia/Atlantis").cause())
+                .contains("role clerk");
+
+        a.execute("ALTER ROLE clerk RESET timezone");
+        assertFitAfter(11);
+    }
+
+    @Test
+    void a_started_server_is_judged_by_the_databases_that_are_remembered_to_use_a_collation() {
+        createDatabases(8, "template0");
+        a.executeIn("d7", "CREATE TABLE words (word text COLLATE \"de-x-icu\" PRIMARY KEY)");
+        a.executeIn("d6", "CREATE TABLE words (word text COLLATE \"fr-x-icu\" PRIMARY KEY)");
+        Defect.Key german = new Defect.Key(Defect.Kind.COLLATION, "ICU de");
+        Fitness primary = new Fitness(false, List.of(), Set.of(), Map.of(german, "0"), Map.of(german, "d7"));
+        FitnessMemory memory = new FitnessMemory(
+                Optional.of(1L), Optional.of(new FitnessMemory.Writer(new NodeId("other"), 1, primary)), Map.of());
+        a.server().fitnessSteps().orElseThrow().remember(memory);
+        servers.await(() -> Files.exists(a.server().context().files().fitness()), () -> "the memory is stored");
+
+        FitnessSteps restarted = a.restartAgent().fitnessSteps().orElseThrow();
+        assertThat(restarted.remembered()).isEqualTo(memory);
+        restarted.judge();
+
+        assertThat(restarted.own().platform())
+                .containsKey(german)
+                .doesNotContainKey(new Defect.Key(Defect.Kind.COLLATION, "ICU fr"));
+    }
+
+    @Test
+    void a_standby_whose_reads_are_withheld_follows_without_clients() {
+        TestServer b = servers.node(1);
+        servers.makeStandby(b, a);
+        FitnessSteps steps = b.server().fitnessSteps().orElseThrow();
+
+        for (boolean isWithheld : List.of(true, false)) {
+            steps.withholdReads(isWithheld);
+            b.done(b.server().follow(a.asUpstream(), LIMIT));
+            assertThat(b.server().observe().admitsClients()).isEqualTo(!isWithheld);
+            assertThat(b.server().observe().receiver().isStreaming()).isTrue();
+        }
+    }
+
+    @Test
     void a_missing_locale_is_named_although_no_database_accepts_a_session() {
         a.execute("UPDATE pg_database SET datcollate = 'xx_XX.UTF-8'");
         health.close();
@@ -338,7 +409,7 @@ class FitnessCheckIT {
         String repair = stale.defects().get(0).repair();
         a.executeIn("appdb", repair.substring(repair.indexOf("ALTER COLLATION")));
         assertFitAfter(30);
-        assertThat(after(0).platform()).containsOnlyKeys(new Defect.Key(ARCHITECTURE, "architecture"));
+        assertThat(after(0).platform()).isEqualTo(stale.platform());
     }
 
     @Test

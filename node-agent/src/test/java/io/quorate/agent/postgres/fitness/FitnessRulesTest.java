@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.core.observation.Defect;
 import io.quorate.agent.core.observation.Fitness;
+import io.quorate.agent.core.observation.FitnessMemory;
+import io.quorate.consensus.model.NodeId;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -53,10 +55,11 @@ class FitnessRulesTest {
     }
 
     @Test
-    void a_collation_version_is_compared_with_the_record_and_otherwise_left_to_the_platform() {
+    void a_collation_version_is_compared_with_the_record_and_is_part_of_the_platform() {
         Findings current = findings(GERMAN, Optional.of("2.36"), "2.36");
         assertThat(current.refutes(GERMAN_ORDER)).isTrue();
-        assertThat(fitness(current).platform()).isEmpty();
+        assertThat(fitness(current).platform()).isEqualTo(Map.of(GERMAN_ORDER, "2.36"));
+        assertThat(fitness(current).usedIn()).isEqualTo(Map.of(GERMAN_ORDER, "app"));
 
         Findings stale = findings(GERMAN, Optional.of("2.36"), "2.41");
         assertThat(stale.refutes(GERMAN_ORDER)).isFalse();
@@ -66,6 +69,22 @@ class FitnessRulesTest {
         Fitness unrecorded = fitness(findings(GERMAN, Optional.empty(), "2.41"));
         assertThat(unrecorded.defects()).isEmpty();
         assertThat(unrecorded.platform()).isEqualTo(Map.of(GERMAN_ORDER, "2.41"));
+    }
+
+    @Test
+    void the_memory_is_read_as_it_was_written_and_unknown_lines_are_skipped() {
+        Fitness found = fitness(findings(GERMAN, Optional.of("2.36"), "2.41")).unchecked();
+        Defect.Key zone = new Defect.Key(Defect.Kind.TIME_ZONE, "<+01> 1\n%");
+        Fitness other = new Fitness(false, List.of(), Set.of(zone), Map.of(zone, Fitness.PRESENT));
+        NodeId writer = new NodeId("writer");
+        FitnessMemory memory = new FitnessMemory(
+                Optional.of(-7L),
+                Optional.of(new FitnessMemory.Writer(writer, 3, other)),
+                Map.of(writer, found, new NodeId("n2"), other, new NodeId("n3"), Fitness.UNKNOWN));
+
+        String text = FitnessFile.format(memory);
+
+        assertThat(FitnessFile.parse(text + "later n2\nrefuted n2 LATER x\n")).isEqualTo(memory);
     }
 
     @Test

@@ -95,6 +95,9 @@ public final class CloneSources {
         if (status.leavesSync() || status.isInMaintenance()) {
             return Optional.of("it is in maintenance, or is about to be stopped or rebuilt");
         }
+        if (status.state() == NodeState.STREAMING && !status.admitsClients().orElse(true)) {
+            return Optional.of("it rejects clients, and therefore closes its PostgreSQL port");
+        }
         return status.replayPaused() || status.replayDelay().isPresent()
                 ? Optional.of("its WAL replay is paused or delayed")
                 : Optional.empty();

@@ -5,6 +5,7 @@ import io.quorate.agent.core.decision.FormatPlan;
 import io.quorate.agent.core.decision.MissingVolumes;
 import io.quorate.agent.core.decision.Obstacle;
 import io.quorate.agent.core.decision.Wording;
+import io.quorate.agent.core.decision.WrongData;
 import io.quorate.agent.core.observation.ClusterView;
 import io.quorate.agent.core.observation.NodeRole;
 import io.quorate.agent.core.observation.NodeState;
@@ -235,9 +236,12 @@ final class ClusterProblems {
                             LegacyText.NO_PRIMARY + ": the running server has not been adopted yet")
                     .withHint(Hint.of("this is expected, and that server still serves its clients")));
         }
-        Optional<Hint> mount = obstacle.flatMap(blocked -> MissingVolumes.electionHint(view, blocked.hint()));
-        if (mount.isPresent()) {
-            return Stream.of(finding.withHint(mount.get()));
+        Optional<Hint> excluded = obstacle.flatMap(_ -> WrongData.electionHint(view));
+        Optional<Hint> ofHosts = obstacle.flatMap(
+                        blocked -> MissingVolumes.electionHint(view, excluded.orElse(blocked.hint())))
+                .or(() -> excluded);
+        if (ofHosts.isPresent()) {
+            return Stream.of(finding.withHint(ofHosts.get()));
         }
         if (obstacle.isPresent()
                 && Candidacy.of(view).promises().isEmpty()

@@ -89,6 +89,8 @@ public final class FailoverPreflight {
                 .map(
                         status -> target
                                 + " lacks a volume: the tables on that volume cannot be read, and can be overwritten on the nodes that still have them");
-        return Stream.concat(always, volume.stream()).toList();
+        return Stream.of(always, volume.stream(), FitnessProblems.exclusion(view, target).stream())
+                .flatMap(each -> each)
+                .toList();
     }
 }

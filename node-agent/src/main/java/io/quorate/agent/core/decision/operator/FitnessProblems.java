@@ -4,9 +4,11 @@ import io.quorate.agent.core.decision.Unfitness;
 import io.quorate.agent.core.decision.Wording;
 import io.quorate.agent.core.observation.ClusterView;
 import io.quorate.agent.core.observation.Defect;
+import io.quorate.agent.core.observation.NodeStatus;
 import io.quorate.common.Hint;
 import io.quorate.common.ProblemCode;
 import io.quorate.common.ProblemSeverity;
+import io.quorate.common.Remark;
 import io.quorate.consensus.model.Member;
 import io.quorate.consensus.model.NodeId;
 import java.util.List;
@@ -42,7 +44,28 @@ final class FitnessProblems {
     static Optional<String> ofTarget(ClusterView view, NodeId node) {
         return Unfitness.in(view).beyondPrimary(node).stream()
                 .findFirst()
-                .map(defect -> node + " cannot serve all its data: " + defect.cause() + "; " + defect.repair());
+                .map(defect -> node + " cannot serve all its data: " + defect.cause() + "; " + defect.repair())
+                .or(() -> exclusion(view, node));
+    }
+
+    /** Describes why the node would give wrong data, if it reports that. */
+    static Optional<String> exclusion(ClusterView view, NodeId node) {
+        return view.fresh(node)
+                .filter(NodeStatus::isExcluded)
+                .flatMap(NodeStatus::notElectable)
+                .map(reason -> node + " " + reason.text());
+    }
+
+    /** Reports a standby that would give wrong data. Without a primary, the problem of the cluster has the command that promotes it. */
+    static Finding ofExcluded(ClusterView view, NodeId node, Remark reason) {
+        String switchover = "clusterctl switchover --to " + node + " --accept-unfit";
+        return Finding.of(node, reason)
+                .preferring(view.primary()
+                        .map(_ -> Hint.of(
+                                "repair the defect of " + node + "; to move the cluster to this kind of host, see"
+                                        + " repair/unfit-node.md in the manual, and run '" + switchover
+                                        + "', which loses no commit",
+                                switchover)));
     }
 
     private static Finding of(NodeId node, String introduction, Defect defect) {
@@ -62,13 +85,14 @@ final class FitnessProblems {
         return finding.preferring(switchover.map(line -> Hint.of(defect.repair() + "; or run '" + line + "'", line)));
     }
 
-    /** Reports a defect of the primary once, with all nodes that have it. */
+    /** Reports a defect of the primary once, with all nodes that have it. A new sort order is critical, because no query fails for it. */
     private static Finding shared(Unfitness unfitness, List<NodeId> nodes, Defect defect) {
         List<NodeId> affected = nodes.stream()
                 .filter(node -> unfitness.all(node).stream().map(Defect::key).anyMatch(defect.key()::equals))
                 .toList();
         return Finding.ofCluster(code(defect), "on " + Wording.list(affected) + ", " + defect.cause())
-                .withSeverity(ProblemSeverity.ADVICE)
+                .withSeverity(
+                        defect.kind() == Defect.Kind.COLLATION ? ProblemSeverity.WRITES_WAIT : ProblemSeverity.ADVICE)
                 .withHint(Hint.of(defect.repair()));
     }
 
@@ -81,6 +105,7 @@ final class FitnessProblems {
             case LOCALE -> ProblemCode.UNFIT_LOCALE;
             case COLLATION -> ProblemCode.UNFIT_COLLATION;
             case ARCHITECTURE -> ProblemCode.UNFIT_ARCHITECTURE;
+            case TIME_ZONE -> ProblemCode.UNFIT_TIME_ZONE;
         };
     }
 }

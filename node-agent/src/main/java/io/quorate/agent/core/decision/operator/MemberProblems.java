@@ -234,7 +234,9 @@ final class MemberProblems {
                 .filter(reason ->
                         isPossibleSuccessor(view, member) && (!status.replayPaused() || LostWal.isObstacle(reason)))
                 .filter(reason -> !MissingVolumes.isShownAsDefect(view, status, reason))
-                .map(reason -> notElectable(member.id(), reason));
+                .map(reason -> status.isExcluded()
+                        ? FitnessProblems.ofExcluded(view, member.id(), reason)
+                        : notElectable(member.id(), reason));
     }
 
     private static Finding notElectable(NodeId node, Remark reason) {

@@ -6,6 +6,7 @@ import io.quorate.agent.core.decision.Degradation;
 import io.quorate.agent.core.decision.LossLimit;
 import io.quorate.agent.core.decision.Unfitness;
 import io.quorate.agent.core.decision.Wording;
+import io.quorate.agent.core.decision.WrongData;
 import io.quorate.agent.core.observation.ClusterView;
 import io.quorate.agent.core.observation.NodeState;
 import io.quorate.agent.core.observation.NodeStatus;
@@ -48,7 +49,7 @@ public final class SwitchoverPreflight {
             .then(Target.NO_MAINTENANCE_REQUESTED)
             .then(new Condition<>(
                     "the target is eligible: it runs PostgreSQL with this cluster's data, responds, has a priority above 0, replays WAL without a delay, and its agent reports no obstacle",
-                    target -> target.obstacles(obstacle -> true)))
+                    target -> target.obstacles(obstacle -> !WrongData.isObstacle(obstacle))))
             .and(Condition.single(
                     "the target's agent can start PostgreSQL's programs",
                     target -> ClusterConditions.unavailablePrograms(target.view(), target.node())))
@@ -61,9 +62,12 @@ public final class SwitchoverPreflight {
                     SwitchoverPreflight::lag));
 
     private static final Conditions<Target> FIT_TARGET = TARGET.and(Condition.single(
-            "the target is as fit as the primary, unless the request has --accept-unfit, or the primary's node is stopped or its disk is full",
+            "the target is as fit as the primary, unless the request has --accept-unfit; if the primary's node is stopped or its disk is full, it suffices that the target gives no wrong data",
             target -> FitnessProblems.ofTarget(target.view(), target.node())
                     .map(reason -> reason + " (--accept-unfit overrides this)")));
+
+    private static final Conditions<Target> AUTOMATIC_TARGET = TARGET.and(
+            new Condition<>("the target gives no wrong data", target -> target.obstacles(WrongData::isObstacle)));
 
     static final List<Conditions<?>> CONDITIONS = List.of(PRIMARY, FIT_TARGET);
 
@@ -115,10 +119,13 @@ public final class SwitchoverPreflight {
                 : best;
     }
 
-    /** Works like {@link #checkAcceptingUnfit} for a primary that cannot continue, and whose switchover a pause forbids. */
+    /**
+     * Works like {@link #checkAcceptingUnfit} for a primary that cannot continue, and whose switchover a pause forbids. No operator has
+     * chosen the target, so it must not give wrong data.
+     */
     public static Preflight checkAutomatic(ClusterView view, Optional<NodeId> target) {
         List<String> refusals = ClusterConditions.refusalsIfPaused(view);
-        return refusals.isEmpty() ? checkAcceptingUnfit(view, target) : new Preflight.Refused(refusals);
+        return refusals.isEmpty() ? check(view, target, AUTOMATIC_TARGET) : new Preflight.Refused(refusals);
     }
 
     private static Optional<String> primary(ClusterView view) {

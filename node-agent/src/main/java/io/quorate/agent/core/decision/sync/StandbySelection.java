@@ -121,7 +121,7 @@ public final class StandbySelection {
     public static boolean canConfirmSoon(NodeStatus status) {
         return status.replayDelay().isEmpty()
                 && status.bytesToReplay() <= CAUGHT_UP_LAG_BYTES
-                && status.notElectable().isEmpty()
+                && (status.notElectable().isEmpty() || status.isExcluded())
                 && !status.leavesSync();
     }
 

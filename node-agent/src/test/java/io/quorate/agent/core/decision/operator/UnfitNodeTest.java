@@ -171,6 +171,52 @@ final class UnfitNodeTest {
         assertUnchanged(cluster(Fitness.UNKNOWN, on("aarch64"), on("x86_64")));
     }
 
+    @Test
+    void a_new_sort_order_that_all_nodes_share_is_critical() {
+        Fitness stale = FIT.and(List.of(new Defect(Defect.Kind.COLLATION, "de_DE", "app", "it is stale", "REINDEX")));
+
+        assertThat(problems(cluster(stale, stale, stale)))
+                .singleElement()
+                .satisfies(problem -> assertThat(problem.severity().severity()).isEqualTo("critical"));
+        assertUnchanged(cluster(stale, stale, stale));
+    }
+
+    @Test
+    void only_an_operator_switches_over_to_a_node_that_would_give_wrong_data() {
+        TestCluster cluster = cluster(FIT, FIT, FIT)
+                .reports(excluded(StatusBuilder.standby("node-b", "node-a")))
+                .silent(C);
+
+        assertThat(SwitchoverPreflight.checkAutomatic(cluster.view(), Optional.empty()))
+                .isInstanceOf(Preflight.Refused.class);
+        assertThat(OperationConflicts.checkSwitchover(cluster.view(), Optional.of(B)))
+                .isInstanceOf(Preflight.Refused.class);
+        assertThat(target(SwitchoverPreflight.checkAcceptingUnfit(cluster.view(), Optional.of(B))))
+                .isEqualTo(B);
+        assertThat(problems(cluster))
+                .singleElement()
+                .satisfies(problem -> assertThat(problem.hint().commands())
+                        .containsExactly("clusterctl switchover --to node-b --accept-unfit"));
+    }
+
+    @Test
+    void the_promise_of_a_node_that_would_give_wrong_data_counts_but_does_not_elect_it() {
+        assertThat(elected(election(0, 11_000).reports(excluded(promised("node-b", 11_000)))))
+                .contains(C);
+
+        TestCluster ahead = election(0, 11_000).reports(excluded(promised("node-b", 12_000)));
+        assertThat(elected(ahead)).isEmpty();
+        assertThat(ProblemFinder.find(ahead.view(), TestCluster.coordinator()).stream()
+                        .flatMap(problem -> problem.hint().commands().stream())
+                        .filter(command -> command.contains("--to")))
+                .containsExactly("clusterctl failover --to node-b");
+        assertThat(target(FailoverPreflight.check(ahead.view(), B))).isEqualTo(B);
+    }
+
+    private static StatusBuilder excluded(StatusBuilder status) {
+        return status.notElectable(ProblemCode.UNFIT_EXCLUDED.remark("would give wrong data"));
+    }
+
     private static void assertUnchanged(TestCluster cluster) {
         assertThat(Unfitness.in(cluster.view()).isLessFit(B)).isFalse();
         assertThat(target(SwitchoverPreflight.check(cluster.view(), Optional.empty())))

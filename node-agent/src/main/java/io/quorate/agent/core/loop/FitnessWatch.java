@@ -1,0 +1,116 @@
+package io.quorate.agent.core.loop;
+
+import io.quorate.agent.core.decision.Unfitness;
+import io.quorate.agent.core.decision.WrongData;
+import io.quorate.agent.core.observation.Exclusion;
+import io.quorate.agent.core.observation.Fitness;
+import io.quorate.agent.core.observation.FitnessMemory;
+import io.quorate.agent.core.observation.SeenStatus;
+import io.quorate.agent.core.observation.ServerObservation;
+import io.quorate.agent.core.observation.ServerProcess;
+import io.quorate.agent.core.server.ActionResult;
+import io.quorate.agent.core.server.FitnessSteps;
+import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Lease;
+import io.quorate.consensus.model.NodeId;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps this node's {@link Exclusion} up to date, and lets no operation act on an outdated one. Confined to the loop thread. */
+final class FitnessWatch {
+    private static final Logger LOG = LoggerFactory.getLogger(FitnessWatch.class);
+
+    private Optional<FitnessSteps> steps = Optional.empty();
+    private Fitness own = Fitness.UNKNOWN;
+    private Exclusion exclusion = Exclusion.NONE;
+    private Optional<Long> postmaster = Optional.empty();
+
+    /** Whether the running server has followed a primary while it was excluded. The operation thread sets it. */
+    private AtomicBoolean hasFollowed = new AtomicBoolean();
+
+    Exclusion exclusion() {
+        return exclusion;
+    }
+
+    /** Judges the node. The Raft log must have caught up, because an earlier state could lack members that the memory needs. */
+    void update(NodeParts parts, ClusterState state, ServerObservation server) {
+        steps = parts.server().fitnessSteps();
+        if (steps.isEmpty()) {
+            return;
+        }
+        NodeId self = parts.self();
+        Map<NodeId, SeenStatus> others = parts.statuses().others();
+        own = steps.get().own();
+        Optional<NodeId> holder = state.lease().map(Lease::holder);
+        Optional<NodeId> writing = holder.filter(node -> node.equals(self)
+                ? server.process().isPrimary() && server.admitsClients()
+                : Optional.ofNullable(others.get(node))
+                        .filter(seen -> seen.isFresh() && seen.status().acceptsWrites())
+                        .isPresent());
+        FitnessMemory before = steps.get().remembered();
+        FitnessMemory memory =
+                before.after(state, Unfitness.in(state, others).with(self, own).reports(), writing);
+        if (!memory.equals(before)) {
+            steps.get().remember(memory);
+        }
+
+        WrongData wrong = WrongData.of(self, state, memory);
+        boolean isWithheld = !holder.equals(Optional.of(self)) && wrong.asStandby(server.admitsClients());
+        if (isWithheld != exclusion.fromReads()) {
+            steps.get().withholdReads(isWithheld);
+            LOG.atInfo()
+                    .addKeyValue("node", self)
+                    .log(
+                            isWithheld
+                                    ? "this node would give wrong data: it rejects clients"
+                                    : "this node may serve clients again");
+        }
+        // A server that has rejected the agent, or that a rewind has started, may stream under a name that commits do
+        // not wait for.
+        if (!isWithheld || !postmaster.equals(server.postmaster()) || server.process() == ServerProcess.REFUSING) {
+            hasFollowed = new AtomicBoolean();
+        }
+        postmaster = server.postmaster();
+        exclusion = new Exclusion(wrong.asPrimary(), isWithheld, hasFollowed.get());
+    }
+
+    /** Judges the server after the operation has started it, so that the verdict is known before a promise or a promotion. */
+    <T> Supplier<ActionResult<T>> judgingAfter(Supplier<ActionResult<T>> start) {
+        Optional<FitnessSteps> present = steps;
+        return () -> {
+            ActionResult<T> result = start.get();
+            if (result instanceof ActionResult.Done<T>) {
+                present.ifPresent(FitnessSteps::judge);
+            }
+            return result;
+        };
+    }
+
+    /**
+     * Judges the server before an operation that opens it to clients. If that changes the findings, the operation is skipped, and the rules
+     * decide again.
+     */
+    Supplier<ActionResult<Void>> judgingBefore(Supplier<ActionResult<Void>> opening) {
+        if (steps.isEmpty()) {
+            return opening;
+        }
+        FitnessSteps present = steps.get();
+        Fitness decidedWith = own;
+        AtomicBoolean isDone = hasFollowed;
+        return () -> {
+            present.judge();
+            Fitness found = present.own();
+            if (!found.platform().equals(decidedWith.platform())
+                    || !found.defects().equals(decidedWith.defects())) {
+                return ActionResult.done();
+            }
+            ActionResult<Void> result = opening.get();
+            isDone.set(result instanceof ActionResult.Done<Void>);
+            return result;
+        };
+    }
+}
