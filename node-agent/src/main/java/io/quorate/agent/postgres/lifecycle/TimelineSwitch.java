@@ -175,21 +175,22 @@ final class TimelineSwitch implements PrimaryStart.Preparation {
     }
 
     /**
-     * Removes the incomplete last segment of the old timeline, which a promotion would rename to {@code .partial}. All
-     * readers take its records from the first segment of the new timeline.
+     * Marks the incomplete last segment of the old timeline as archived, because the archive gets its records with the
+     * first segment of the new timeline. The file must stay until a checkpoint removes it: the WAL summarizer reads it,
+     * and so does a WAL sender if the old timeline also began in that segment.
      */
     void finish() {
         long segmentBytes = change.orElseThrow().segmentBytes();
         String name = WalSegments.name(end.timeline(), end.lsn(), segmentBytes);
         try {
-            if (!segments.isReady(name) && !segments.isArchived(name)) {
-                Files.deleteIfExists(context.files().wal().resolve(name));
+            if (segments.exists(name) && !segments.isUnarchived(name)) {
+                segments.markArchived(context.writer(), name);
             }
         } catch (IOException e) {
             LOG.atWarn()
                     .addKeyValue("node", context.settings().node())
                     .setCause(e)
-                    .log("could not remove the incomplete WAL segment {}, which a later checkpoint will remove", name);
+                    .log("could not mark the incomplete WAL segment {} as archived, so PostgreSQL may archive it", name);
         }
     }
 

@@ -82,11 +82,39 @@ class PromotionWithoutRecoveryIT {
         assertThat(controlLine("Fake LSN counter")).isEqualTo(counter).doesNotEndWith("0/3E8");
         assertThat(a.query(ROWS)).containsExactly("1000");
         assertThat(segmentsOf(end.timeline()))
-                .allMatch(name ->
-                        end.lsn().value() >= WalSegments.start(name, SEGMENT).value() + SEGMENT);
+                .filteredOn(name ->
+                        end.lsn().value() < WalSegments.start(name, SEGMENT).value() + SEGMENT)
+                .singleElement()
+                .matches(new WalSegments(a.dataFile("pg_wal"))::isArchived);
         replicate(5, 2);
         assertThat(a.query("SELECT data FROM pg_logical_slot_get_changes('changes', NULL, NULL) WHERE data ~ 'INSERT'"))
                 .hasSize(2);
+    }
+
+    @Test
+    void a_lagging_standby_and_the_wal_summarizer_cross_two_timelines_that_begin_in_one_segment() {
+        boolean hasSummarizer =
+                !a.query("SELECT name FROM pg_settings WHERE name = 'summarize_wal'").isEmpty();
+        servers.makeStandby(b, a);
+        if (hasSummarizer) {
+            a.execute("ALTER SYSTEM SET summarize_wal = on");
+        }
+        restartWith("archive_mode = off");
+        b.done(b.server().stopFast(LIMIT));
+        a.execute("INSERT INTO logged VALUES (1)");
+
+        promote(shutDown(), 3);
+        promote(shutDown(), 4);
+
+        b.done(b.server().startFenced(LIMIT));
+        replicate(4, 2);
+        if (hasSummarizer) {
+            a.execute("CHECKPOINT");
+            servers.await(
+                    () -> !a.query("SELECT tli::text FROM pg_available_wal_summaries() WHERE tli = 4")
+                            .isEmpty(),
+                    () -> "the WAL summarizer has reached timeline 4");
+        }
     }
 
     @Test
