@@ -42,11 +42,12 @@ class AdoptedSettingsIT {
             host replication barman samehost scram-sha-256
             """;
 
-    /** Selects the configured parameters, except those that are specific to each node. */
+    /** Selects the configured parameters, except those that are specific to each node or follow the free disk space. */
     private static final String CONFIGURED =
             "SELECT string_agg(name || '=' || setting, E'\\n' ORDER BY name) FROM pg_settings"
                     + " WHERE source = 'configuration file' AND name !~ '^(quorate|primary_|wal_receiver_|wal_retrieve_|ssl_(cert|key)_file|port$|data_directory$"
-                    + "|unix_socket_directories|external_pid_file|synchronous_standby_names|synchronized_standby_slots|sync_replication_slots)'";
+                    + "|unix_socket_directories|external_pid_file|synchronous_standby_names|synchronized_standby_slots|sync_replication_slots"
+                    + "|max_slot_wal_keep_size)'";
 
     private static final String RULES = "SELECT string_agg(concat_ws(' ', type, database, user_name, address, netmask,"
             + " auth_method, options, error), E'\\n' ORDER BY line_number) FROM pg_hba_file_rules";
