@@ -8,6 +8,7 @@ import io.quorate.consensus.model.WalHistory;
 import io.quorate.consensus.statemachine.AcknowledgementTransitions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Determines whether the commits that a promotion has left behind on other nodes may have been acknowledged. */
 public final class AcceptedLoss {
@@ -36,15 +37,31 @@ public final class AcceptedLoss {
     private static List<Promotion> forced(ClusterState state) {
         List<Promotion> forced = new ArrayList<>();
         long recovery = 0;
+        Optional<Timeline> previous = Optional.empty();
         for (Promotion promotion : state.history()) {
             PromotionCause cause = promotion.fields().cause();
             if (cause == PromotionCause.FORCED_FAILOVER
                     || cause == PromotionCause.UNKNOWN
-                    || promotion.epoch().recovery() != recovery) {
+                    || promotion.epoch().recovery() != recovery
+                    || (previous.isPresent() && continuesUnreportedFailover(state, previous.get(), promotion))) {
                 forced.add(promotion);
             }
             recovery = promotion.epoch().recovery();
+            previous = Optional.of(promotion.timeline());
         }
         return forced;
+    }
+
+    /**
+     * Returns true if an election has continued the timeline of a forced failover whose target failed before it reported
+     * its promotion. That failover is not in the history, but its grant has abandoned the previous timeline. With async
+     * durability, every grant does so.
+     */
+    private static boolean continuesUnreportedFailover(ClusterState state, Timeline previous, Promotion promotion) {
+        PromotionCause cause = promotion.fields().cause();
+        return (cause == PromotionCause.LEASE_EXPIRED || cause == PromotionCause.LEASE_RELEASED)
+                && promotion.parentTimeline().isAfter(previous)
+                && state.acknowledgements().abandoned().contains(previous)
+                && !state.beganAsync(promotion.epoch());
     }
 }
