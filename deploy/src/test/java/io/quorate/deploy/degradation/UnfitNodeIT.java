@@ -349,7 +349,8 @@ class UnfitNodeIT {
             assertThat(command.find()).isTrue();
             succeed(command.group(1) + " --yes");
         });
-        assertThat(cluster.ask("history").lines().toList().getLast()).contains(" none ");
+        String table = cluster.ask("history").split("\n\n", -1)[0];
+        assertThat(table.lines().toList().getLast()).contains(" none ");
     }
 
     private void upgrade(String node) throws IOException {
