@@ -120,18 +120,24 @@ public final class FitnessCheck {
         judgedRun = server;
     }
 
-    /** Returns the unvisited databases that are known to use a collation, and one more for each default collation that is left. */
+    /**
+     * Returns the unvisited databases that are known to use a collation, and one more for each default collation that is left. A failed
+     * visit shows no version, so another database with the same default collation is preferred after it.
+     */
     private List<DatabaseState> neededForPlatform() {
         Set<String> named = databasesWithCollations;
         Predicate<DatabaseState> isVisited = state -> state.isConcludedSince(firstPassOfServer);
         Predicate<DatabaseState> isNamed =
                 state -> named.contains(state.database().name());
+        Predicate<DatabaseState> hasFailed = state -> !state.isAccessible() || state.wasInconclusive();
         Set<SortLocale> covered = states.values().stream()
+                .filter(hasFailed.negate())
                 .filter(isVisited.or(isNamed.and(DatabaseState::mayBeVisited)))
                 .map(state -> state.database().locale())
                 .collect(Collectors.toCollection(HashSet::new));
         return states.values().stream()
                 .filter(isVisited.negate().and(DatabaseState::mayBeVisited))
+                .sorted(Comparator.comparing(hasFailed::test))
                 .filter(isNamed.or(state -> !state.database().locale().isC()
                         && covered.add(state.database().locale())))
                 .toList();

@@ -344,6 +344,18 @@ class FitnessCheckIT {
     }
 
     @Test
+    @Requires(minPostgres = 15)
+    void a_started_server_is_judged_by_another_database_if_the_first_accepts_no_session() throws IOException {
+        createDatabases(2, "template0 LOCALE_PROVIDER icu ICU_LOCALE 'de'");
+        Files.delete(directoryOf("d0").resolve("PG_VERSION"));
+
+        FitnessSteps restarted = a.restartAgent().fitnessSteps().orElseThrow();
+        restarted.judge();
+
+        assertThat(restarted.own().platform()).containsKey(new Defect.Key(COLLATION, "ICU de"));
+    }
+
+    @Test
     void a_standby_whose_reads_are_withheld_follows_without_clients() {
         TestServer b = servers.node(1);
         servers.makeStandby(b, a);
