@@ -10,6 +10,7 @@ import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Timeline;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
@@ -28,6 +29,7 @@ class UnloggedTablesTest {
     private static final long ROWS = 1000;
 
     private Parts parts = Parts.REAL;
+    private Optional<String> sortOrder = Optional.empty();
     private World world = new World(1, ClusterProfile.defaults(3), Parts.REAL);
 
     @AfterEach
@@ -122,6 +124,44 @@ class UnloggedTablesTest {
         assertThat(world.newest().lease()).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void a_new_sort_order_on_all_hosts_of_a_stopped_cluster_keeps_the_rows(int seed) {
+        Host primary = createAndStopWithSortOrder(seed);
+        world.hosts().forEach(UnloggedTablesTest::rebootWithNewSortOrder);
+
+        start();
+
+        await(() -> world.servers().stream().allMatch(SimPostgres::admitsClients));
+        assertThat(primary.postgres().disk.unloggedRows).isEqualTo(ROWS);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void a_primary_that_skips_recovery_with_another_sort_order_is_replaced_before_it_accepts_clients(int seed) {
+        Host old = createAndStopWithSortOrder(seed);
+        rebootWithNewSortOrder(old);
+
+        submit(new ResumeCluster("a test"), () -> !world.newest().pause().isStopped());
+        await(() -> old.postgres().admitsClients() || old.postgres().isStreaming());
+
+        await(() -> world.servers().stream().anyMatch(server -> server.isWritable() && server.admitsClients()));
+        assertThat(old.postgres().admitsClients()).isFalse();
+    }
+
+    private Host createAndStopWithSortOrder(int seed) {
+        sortOrder = Optional.of("2.36");
+        Host primary = create(seed, 3);
+        stop();
+        return primary;
+    }
+
+    private static void rebootWithNewSortOrder(Host host) {
+        host.powerOff();
+        host.postgres().fitness.sortOrder = Optional.of("2.41");
+        host.powerOn();
+    }
+
     /** What is interrupted at a step. */
     enum Interruption {
         POWER_OF_PRIMARY,
@@ -205,6 +245,7 @@ class UnloggedTablesTest {
     private Host create(long seed, int nodes) {
         world = new World(seed, ClusterProfile.defaults(nodes), parts);
         world.servers().forEach(server -> server.disk.hasUnloggedTables = true);
+        world.servers().forEach(server -> server.fitness.sortOrder = sortOrder);
         world.hosts().forEach(Host::startAgent);
         await(() -> SimulationRun.isHealthy(world));
         new Nemesis(world).useFormat(ClusterState.FORMAT_VERSION);
