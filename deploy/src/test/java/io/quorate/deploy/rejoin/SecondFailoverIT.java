@@ -28,7 +28,7 @@ class SecondFailoverIT {
     void the_standby_keeps_no_discarded_row_although_its_minimum_recovery_point_is_stale()
             throws IOException, SQLException {
         try (LocalCluster cluster = LocalCluster.up(3, Map.of())) {
-            String former = cluster.status().primary().orElseThrow();
+            String former = cluster.awaitHealthy(LIMIT).primary().orElseThrow();
             AgentLog log = AgentLog.of(cluster.node(former));
             String successor = crashAndRejoin(cluster, former);
             String third = cluster.dataNamesExcept(former).stream()

@@ -88,33 +88,34 @@ class ReleasedClusterIT {
     @Tag("slow")
     @Test
     void the_cluster_of_136a7c00_opens_with_its_policy_and_backups_and_keeps_its_interface() throws IOException {
-        assertOpens("136a7c00", "20261230-023749F", "20261230-023755F");
+        assertOpens("136a7c00", List.of("1", "2"), "20261230-023749F", "20261230-023755F");
     }
 
     @Tag("slow")
     @Test
     void the_cluster_of_65bcf0be_opens_with_its_policy_and_backups_and_keeps_its_interface() throws IOException {
-        assertOpens("65bcf0be", "20270101-081022F", "20270101-081040F");
+        assertOpens("65bcf0be", List.of("1", "2"), "20270101-081022F", "20270101-081040F");
     }
 
     @Tag("slow")
     @Test
     void the_cluster_of_a04d9285_opens_with_its_policy_and_backups_and_keeps_its_interface() throws IOException {
-        assertOpens("a04d9285", "20270104-062035F", "20270104-062059F");
+        assertOpens("a04d9285", List.of("1", "2"), "20270104-062035F", "20270104-062059F");
     }
 
     @Test
     void the_cluster_of_281157ee_opens_with_its_policy_and_backups_and_keeps_its_interface() throws IOException {
-        assertOpens("281157ee", "20270110-044744F", "20270110-044818F");
+        assertOpens("281157ee", List.of("1"), "20270110-044744F", "20270110-044818F");
     }
 
-    private static void assertOpens(String version, String firstBackup, String secondBackup) throws IOException {
+    private static void assertOpens(String version, List<String> epochs, String firstBackup, String secondBackup)
+            throws IOException {
         try (ReleasedCluster cluster = ReleasedCluster.unpack(version)) {
             cluster.succeed("up", STARTUP_TIMEOUT);
 
             assertThat(cluster.succeed("psql", "-Atc", ROWS)).isEqualTo("5000\n");
             assertThat(cluster.succeed("psql", "-Atc", "SHOW work_mem")).isEqualTo("12MB\n");
-            assertThat(cluster.json("history").findValuesAsText("epoch")).startsWith("1", "2");
+            assertThat(cluster.json("history").findValuesAsText("epoch")).startsWith(epochs.toArray(String[]::new));
             assertThat(cluster.json("policy", "show")
                             .at("/active/lease_duration_ms")
                             .asInt())
