@@ -39,6 +39,8 @@ class ClusterctlIT {
         String checks = Stream.of(Check.values())
                 .filter(check -> check != Check.LOAD || LocalCluster.hasControlGroups())
                 .filter(check -> check != Check.LEASE)
+                // The shared cluster has no backups, which is a warning that OwnArchiverIT expects.
+                .filter(check -> check != Check.BACKUP)
                 .map(Check::word)
                 .collect(Collectors.joining(" "));
         String[] everything = (thresholds + " " + checks).split(" ");
