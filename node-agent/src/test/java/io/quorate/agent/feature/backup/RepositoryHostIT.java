@@ -4,10 +4,12 @@ import static io.quorate.agent.postgres.archive.BackedUpServer.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.quorate.agent.feature.backup.model.RepositoryHealth;
 import io.quorate.agent.feature.backup.model.RestorePoint;
 import io.quorate.agent.feature.backup.model.StanzaUse;
 import io.quorate.agent.feature.backup.restore.FreshRestore;
 import io.quorate.agent.postgres.archive.BackedUpServer;
+import io.quorate.agent.postgres.backup.BackupPlan;
 import io.quorate.agent.postgres.backup.StoredBackup;
 import io.quorate.agent.postgres.local.TestServer;
 import io.quorate.consensus.ports.FreePorts;
@@ -17,6 +19,11 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -162,12 +169,24 @@ class RepositoryHostIT {
                     .matches(gap -> gap.fault().files().equals(segment));
             String index = server.damageIndex();
             backUpOnHost();
+            assertNoBackupIsHeld();
             assertVerificationMarks(index);
         } finally {
             host.descendants().forEach(ProcessHandle::destroyForcibly);
             assertThat(host.destroyForcibly().waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS))
                     .isTrue();
         }
+    }
+
+    /** Inspects the repository while verifications are scheduled, and a full backup has followed the verified one. */
+    private void assertNoBackupIsHeld() throws Exception {
+        assertThat(server.backups().verifiedLabels())
+                .containsExactly(server.list().getFirst().label());
+        Map<String, String> parameters = new HashMap<>(server.parameters());
+        parameters.put("backup.proof", "0 4 * * 0");
+        List<RepositoryHealth> results = new ArrayList<>();
+        server.backups().inspect(BackupPlan.of(parameters).orElseThrow(), Set.of(), results::add, LIMIT);
+        assertThat(results.getFirst().heldBackup()).isEmpty();
     }
 
     private void backUpOnHost() throws Exception {
@@ -180,6 +199,7 @@ class RepositoryHostIT {
                 "--exclude=standby.signal",
                 "--type=full",
                 "--no-checksum-page",
+                "--no-expire-auto",
                 "backup");
     }
 

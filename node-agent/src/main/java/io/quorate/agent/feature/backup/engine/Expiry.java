@@ -55,18 +55,20 @@ public final class Expiry {
         // Every inspection calls this, and each option takes a process, so the options are read last.
         int fullBackups = sinceVerified(StoredBackup::isFull);
         int sets = sinceVerified(backup -> !backup.type().equals(BackupPlan.INCREMENTAL));
+        boolean hasLaterSet = sets > 1 && dependsOnDifferential();
+        // The retention options of a TLS repository host cannot be read, and the agent expires nothing there.
+        if ((fullBackups <= 1 && !hasLaterSet) || !isEnabled(deadline)) {
+            return Optional.empty();
+        }
         boolean isFullDue = fullBackups > 1
                 && minimum(deadline)
                         .filter(count -> fullBackups > withHistory(count))
                         .isPresent();
-        boolean isDifferentialDue = sets > 1
-                && dependsOnDifferential()
+        boolean isDifferentialDue = hasLaterSet
                 && tool.configuredCount("repo-retention-diff", deadline)
                         .filter(count -> sets > count)
                         .isPresent();
-        return (isFullDue || isDifferentialDue) && isEnabled(deadline)
-                ? verified.map(StoredBackup::label)
-                : Optional.empty();
+        return isFullDue || isDifferentialDue ? verified.map(StoredBackup::label) : Optional.empty();
     }
 
     /**
