@@ -25,6 +25,11 @@ public record ArchiveSettings(Map<String, String> parameters) {
                 .anyMatch(name -> !parameters.getOrDefault(name, "").isEmpty());
     }
 
+    /** Returns true if the archive_command is one of the usual ways to discard WAL while archive_mode stays on. */
+    public static boolean discardsWal(String command) {
+        return command.strip().matches("((/usr)?/bin/)?true|:|cd \\.|exit 0");
+    }
+
     /** Returns true if the archive depends on the nodes' own files, with which a primary has archived WAL. */
     public boolean reliesOnNodes() {
         return ClusterOption.ARCHIVE_REQUIRED.isOn(parameters) && !hasArchiver() && !isModeOff();
@@ -40,8 +45,8 @@ public record ArchiveSettings(Map<String, String> parameters) {
      * remains after {@code backup setup --off} does not count, because no base backup follows it.
      */
     public boolean lacksBackups() {
-        boolean hasOwnArchiver =
-                isArchiving() && !SecretMask.isGeneratedCommand(parameters.getOrDefault("archive_command", ""));
+        String command = parameters.getOrDefault("archive_command", "");
+        boolean hasOwnArchiver = isArchiving() && !SecretMask.isGeneratedCommand(command) && !discardsWal(command);
         return !parameters.containsKey("backup.stanza")
                 && !parameters.containsKey("dump.directory")
                 && !hasOwnArchiver

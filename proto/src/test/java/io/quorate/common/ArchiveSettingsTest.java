@@ -15,6 +15,7 @@ class ArchiveSettingsTest {
             true  | archive_mode=off;archive_command=upload %p
             true  | archive_mode=off;archive.required=on
             true  | archive.required=on;archive_command=pgbackrest --stanza=a --pg1-path="${PGDATA:-$(pwd -P)}" archive-push "%p"
+            true  | archive_mode=on;archive_command=/bin/true
             true  | check.allow_no_backups=off
             false | check.allow_no_backups=on
             false | backup.stanza=demo

@@ -71,7 +71,7 @@ public final class ArchivePlaceholder {
         return !Files.notExists(marker())
                 && !needsWal(context.shared().recorded().settings().parameters())
                 && !needsWal(SettingsInstallation.values(context.shared().current()))
-                && ownArchiverFile().isEmpty();
+                && ownArchiver().isEmpty();
     }
 
     /** Counts a cluster-wide archive_mode too, because the command may be in the other nodes' own files. */
@@ -83,9 +83,14 @@ public final class ArchivePlaceholder {
                 || clusterWide.containsKey(BACKUP_STANZA);
     }
 
-    /** Returns when the file that defines this node's own archiver was last written, or empty if it has none or archive_mode is off. */
+    /**
+     * Returns when the file that defines this node's own archiver was last written. Returns empty if the node has none, if
+     * its command only discards the WAL, or if archive_mode is off.
+     */
     public Optional<Instant> ownArchiverChangedAt() throws IOException {
-        Optional<Path> file = ownArchiverFile();
+        Optional<Path> file = ownArchiver()
+                .filter(line -> !ArchiveSettings.discardsWal(line.content().value()))
+                .map(ConfigTree.Line::file);
         if (file.isEmpty()) {
             return Optional.empty();
         }
@@ -96,12 +101,11 @@ public final class ArchivePlaceholder {
                 : Optional.empty();
     }
 
-    private Optional<Path> ownArchiverFile() throws IOException {
+    private Optional<ConfigTree.Line> ownArchiver() throws IOException {
         return localSettings().values().stream()
                 .filter(line ->
                         ArchiveSettings.ARCHIVERS.contains(line.content().name())
                                 && !line.content().value().isEmpty())
-                .map(ConfigTree.Line::file)
                 .findFirst();
     }
 

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** In these tests, node A is the primary on timeline 2, and has its own archive_command. */
 class ArchiveRecorderTest {
@@ -108,6 +109,20 @@ class ArchiveRecorderTest {
         archive();
 
         poll(recorder, Map.of(name, value));
+        poll(recorder, Map.of());
+
+        assertThat(proposed).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/bin/true", "true", ":", "cd ."})
+    void a_command_that_discards_wal_does_not_count(String command) throws IOException {
+        Files.writeString(
+                context.files().data().resolve("postgresql.auto.conf"),
+                "archive_mode = on\narchive_command = '" + command + "'\n");
+        ArchiveRecorder recorder = start(ClusterStates.NODE_A);
+        archive();
+
         poll(recorder, Map.of());
 
         assertThat(proposed).isEmpty();
