@@ -1,7 +1,5 @@
 package io.quorate.deploy.failover;
 
-import io.quorate.deploy.harness.ServerAccount;
-import io.quorate.deploy.harness.ProgramRun;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,6 +9,8 @@ import io.quorate.deploy.harness.ClusterLocation;
 import io.quorate.deploy.harness.ClusterShape;
 import io.quorate.deploy.harness.LocalCluster;
 import io.quorate.deploy.harness.NodeProcesses;
+import io.quorate.deploy.harness.ProgramRun;
+import io.quorate.deploy.harness.ServerAccount;
 import io.quorate.deploy.harness.SmallVolumes;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -50,7 +50,8 @@ class DiscardedCommitsIT {
     private static void cancelledCommit(LocalCluster cluster) throws SQLException {
         String primary = cluster.awaitHealthy(TIMEOUT).primary().orElseThrow();
 
-        assertThat(insertAloneAndCrash(cluster, primary)).contains("canceling wait for synchronous replication due to user request");
+        assertThat(insertAloneAndCrash(cluster, primary))
+                .contains("canceling wait for synchronous replication due to user request");
         cluster.await(
                 "a failover",
                 TIMEOUT,
@@ -97,7 +98,12 @@ class DiscardedCommitsIT {
         String command = "clusterctl reinit " + primary + " --discard-old-data";
         cluster.await("the status names " + command, TIMEOUT, now -> now.hasProblem("not_streaming", command));
         System.out.println(cluster.run("clusterctl", "status").stdout());
-        cluster.awaitThat("the command is allowed", TIMEOUT, () -> cluster.run("clusterctl", "reinit", primary, "--discard-old-data", "--dry-run").exitCode() == 0);
+        cluster.awaitThat(
+                "the command is allowed",
+                TIMEOUT,
+                () -> cluster.run("clusterctl", "reinit", primary, "--discard-old-data", "--dry-run")
+                                .exitCode()
+                        == 0);
         assertThat(cluster.succeed("psql", primary, "-XAtc", "TABLE orders").stdout())
                 .contains(ROW);
         SmallVolumes.free(cluster, primary);
@@ -105,7 +111,8 @@ class DiscardedCommitsIT {
         JsonNode promotion = awaitDiscarded(cluster, primary);
         assertThat(promotion.path("reason_code").asText()).isEqualTo("forced_failover");
         assertThat(promotion.at("/discarded/0/unconfirmed").asBoolean()).isFalse();
-        assertThat(rowsIn(promotion.at("/discarded/0/location").asText(), cluster)).contains(ROW);
+        assertThat(rowsIn(promotion.at("/discarded/0/location").asText(), cluster))
+                .contains(ROW);
     }
 
     /** Reads the table from a copy of a retained data directory. */
@@ -114,9 +121,17 @@ class DiscardedCommitsIT {
                 cp -a "$0" "$1/copy" && cd "$1/copy" && "$2/dist/bin/quorate-agent" detach-copy "$PWD" &&
                 : >postgresql.conf && : >postgresql.auto.conf && echo 'TABLE orders' | "$3/postgres" --single -D . app
                 """;
-        List<String> command = List.of("sh", "-c", script, retained, ServerAccount.newDirectory(cluster.directory).toString(), cluster.directory.toString(), LocalCluster.postgresPrograms().toString());
+        List<String> command = List.of(
+                "sh",
+                "-c",
+                script,
+                retained,
+                ServerAccount.newDirectory(cluster.directory).toString(),
+                cluster.directory.toString(),
+                LocalCluster.postgresPrograms().toString());
         Map<String, String> environment = Map.of("JAVA_HOME", requireNonNull(System.getProperty("java.home")));
-        return ProgramRun.of(environment, TIMEOUT, ServerAccount.command(command)).checkedOutput();
+        return ProgramRun.of(environment, TIMEOUT, ServerAccount.command(command))
+                .checkedOutput();
     }
 
     /** Inserts a row that no standby receives, and crashes the primary's host. Returns the warning that the client got. */

@@ -58,9 +58,11 @@ public final class LossCheck {
         return ask(primary.get())
                 .thenApply(Optional::of)
                 .exceptionally(logged -> Optional.empty())
-                .thenCompose(reply -> reply.filter(CheckNodeReply::hasSwitchoverLosses).isPresent()
-                        ? CompletableFuture.completedFuture(fromProto(reply.get().getSwitchoverLosses()))
-                        : ofStandbys(view, primary.get(), reply.isEmpty()));
+                .thenCompose(reply ->
+                        reply.filter(CheckNodeReply::hasSwitchoverLosses).isPresent()
+                                ? CompletableFuture.completedFuture(
+                                        fromProto(reply.get().getSwitchoverLosses()))
+                                : ofStandbys(view, primary.get(), reply.isEmpty()));
     }
 
     /** Uses the first answer of a standby. If all agents are of an earlier version, none can check the tables. */

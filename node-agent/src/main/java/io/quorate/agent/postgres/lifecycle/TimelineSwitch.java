@@ -190,7 +190,9 @@ final class TimelineSwitch implements PrimaryStart.Preparation {
             LOG.atWarn()
                     .addKeyValue("node", context.settings().node())
                     .setCause(e)
-                    .log("could not mark the incomplete WAL segment {} as archived, so PostgreSQL may archive it", name);
+                    .log(
+                            "could not mark the incomplete WAL segment {} as archived, so PostgreSQL may archive it",
+                            name);
         }
     }
 

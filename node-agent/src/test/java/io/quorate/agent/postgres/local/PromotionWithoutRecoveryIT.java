@@ -93,8 +93,8 @@ class PromotionWithoutRecoveryIT {
 
     @Test
     void a_lagging_standby_and_the_wal_summarizer_cross_two_timelines_that_begin_in_one_segment() {
-        boolean hasSummarizer =
-                !a.query("SELECT name FROM pg_settings WHERE name = 'summarize_wal'").isEmpty();
+        boolean hasSummarizer = !a.query("SELECT name FROM pg_settings WHERE name = 'summarize_wal'")
+                .isEmpty();
         servers.makeStandby(b, a);
         if (hasSummarizer) {
             a.execute("ALTER SYSTEM SET summarize_wal = on");
