@@ -140,6 +140,7 @@ class UnloggedTablesTest {
     @ValueSource(ints = {1, 2, 3})
     void a_primary_that_skips_recovery_with_another_sort_order_is_replaced_before_it_accepts_clients(int seed) {
         Host old = createAndStopWithSortOrder(seed);
+        Timeline before = old.postgres().disk.wal.timeline();
         rebootWithNewSortOrder(old);
 
         submit(new ResumeCluster("a test"), () -> !world.newest().pause().isStopped());
@@ -147,6 +148,9 @@ class UnloggedTablesTest {
 
         await(() -> world.servers().stream().anyMatch(server -> server.isWritable() && server.admitsClients()));
         assertThat(old.postgres().admitsClients()).isFalse();
+        assertThat(world.newest().history().getLast().parentTimeline())
+                .as("the successor has no WAL that was written with the other sort order")
+                .isEqualTo(before);
     }
 
     private Host createAndStopWithSortOrder(int seed) {

@@ -8,6 +8,7 @@ import io.quorate.consensus.model.Durability;
 import io.quorate.consensus.model.Incarnation;
 import io.quorate.consensus.model.NodeId;
 import io.quorate.consensus.model.SyncReplication;
+import io.quorate.consensus.model.Timeline;
 import io.quorate.consensus.model.Vacancy;
 import io.quorate.consensus.model.WalHistory;
 import io.quorate.consensus.model.WalPosition;
@@ -66,11 +67,25 @@ public record LossLimit(Candidacy candidacy, Promise candidate) {
         Stream<WalPosition> last = candidacy.state().vacancy().flatMap(Vacancy::position).stream();
         Stream<WalPosition> reported = candidacy.promises().stream()
                 .filter(promise -> !candidacy.affectedByLostWal().contains(promise.node()))
+                .filter(promise -> !isAbandoned(promise))
                 .map(Promise::position);
         return Stream.concat(last, reported)
                 .mapToLong(at -> history.missingBytes(candidate.position(), at).orElse(UNKNOWN_BYTES))
                 .max()
                 .orElse(0);
+    }
+
+    /**
+     * Returns true for an excluded node that has stopped before its promotion was recorded. It has accepted no client, so the final
+     * position of the last primary still covers every commit.
+     */
+    private boolean isAbandoned(Promise promise) {
+        Timeline timeline = promise.position().timeline();
+        return isFinal()
+                && candidacy.state().unreported().stream()
+                        .anyMatch(reserved -> reserved.timeline().equals(timeline))
+                && candidacy.obstacles().getOrDefault(promise.node(), List.of()).stream()
+                        .anyMatch(WrongData::isObstacle);
     }
 
     private boolean isFinal() {

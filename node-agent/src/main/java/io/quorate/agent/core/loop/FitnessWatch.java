@@ -2,6 +2,7 @@ package io.quorate.agent.core.loop;
 
 import io.quorate.agent.core.decision.Unfitness;
 import io.quorate.agent.core.decision.WrongData;
+import io.quorate.agent.core.observation.Defect;
 import io.quorate.agent.core.observation.Exclusion;
 import io.quorate.agent.core.observation.Fitness;
 import io.quorate.agent.core.observation.FitnessMemory;
@@ -88,6 +89,16 @@ final class FitnessWatch {
             }
             return result;
         };
+    }
+
+    /** Returns the step that judges a primary after its start without recovery, and finds the defect that excludes it. */
+    Supplier<Optional<Defect>> judgingPrimary(NodeId self, ClusterState state) {
+        Optional<FitnessSteps> present = steps;
+        return () -> present.flatMap(fitness -> {
+            fitness.judge();
+            FitnessMemory memory = fitness.remembered().after(state, Map.of(self, fitness.own()), Optional.empty());
+            return WrongData.of(self, state, memory).asPrimary();
+        });
     }
 
     /**

@@ -8,6 +8,7 @@ import io.quorate.agent.core.decision.RecoverySkip;
 import io.quorate.agent.core.decision.sync.SyncStep;
 import io.quorate.agent.core.decision.sync.SyncWork;
 import io.quorate.agent.core.events.Note;
+import io.quorate.agent.core.observation.Defect;
 import io.quorate.agent.core.observation.ElectionPromise;
 import io.quorate.agent.core.observation.GiveWayCause;
 import io.quorate.agent.core.observation.NodeView;
@@ -170,7 +171,7 @@ final class NodeActions {
         };
     }
 
-    /** A primary that has started without recovery is first judged here. If it would give wrong data, it stops, and releases the lease. */
+    /** A primary that has restarted on its timeline is first judged here. If it would give wrong data, it stops, and releases the lease. */
     private boolean admitClients(NodeView view) {
         PostgresServer server = parts.server();
         return view.memory().exclusion().fromElection().isPresent()
@@ -369,10 +370,11 @@ final class NodeActions {
         PromoteOperation promotion = new PromoteOperation(parts, proposals, view, set);
         if (RecoverySkip.applies(view)) {
             WalPosition end = view.memory().cleanShutdown().orElseThrow();
+            Supplier<Optional<Defect>> judging = memory.fitness().judgingPrimary(view.self(), view.state());
             return asHolder(
                     view,
                     PROMOTING,
-                    () -> promotion.runWithoutRecovery(end),
+                    () -> promotion.runWithoutRecovery(end, judging),
                     failure -> failure.ifPresentOrElse(cleanShutdown::attemptFailed, () -> {
                         recordPromotion(view);
                         cleanShutdown.promoted();

@@ -1,6 +1,7 @@
 package io.quorate.agent.core.loop;
 
 import io.quorate.agent.core.decision.LastCopy;
+import io.quorate.agent.core.observation.Defect;
 import io.quorate.agent.core.observation.NodeView;
 import io.quorate.agent.core.server.ActionResult;
 import io.quorate.agent.core.server.Promoted;
@@ -22,6 +23,7 @@ import io.quorate.consensus.model.WalPosition;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -92,9 +94,10 @@ final class PromoteOperation {
      * Promotes a server that is down after a clean shutdown, which ends its WAL with a complete record. The server then
      * blocks commits until rule N22 has applied the synchronous standbys.
      *
-     * @return empty after the promotion; otherwise why the server is still down, which is no reason to release the lease
+     * @param judging finds the defect with which the started server would give wrong data
+     * @return empty after the promotion; otherwise why the server is down, which alone is no reason to release the lease
      */
-    ActionResult<Optional<String>> runWithoutRecovery(WalPosition end) {
+    ActionResult<Optional<String>> runWithoutRecovery(WalPosition end, Supplier<Optional<Defect>> judging) {
         Optional<String> refusal = establishIdentity();
         if (refusal.isPresent()) {
             return ActionResult.failed(refusal.get());
@@ -111,11 +114,22 @@ final class PromoteOperation {
         RestartSteps steps = parts.server().restartSteps().orElseThrow();
         return switch (steps.promoteWithoutRecovery(end, reserved.get(), epoch, lease::isSafe, START)) {
             case ActionResult.Failed<Promoted> failed -> ActionResult.done(Optional.of(failed.reason()));
-            case ActionResult.Done<Promoted>(Promoted promoted) ->
-                afterPromotion(promoted) instanceof ActionResult.Failed<Promoted> failed
-                        ? ActionResult.failed(failed.reason())
-                        : ActionResult.done(Optional.empty());
+            case ActionResult.Done<Promoted>(Promoted promoted) -> recordIfFit(promoted, steps, judging);
         };
+    }
+
+    /**
+     * Records the promotion, or stops a server that would give wrong data. Its subscription workers may already have
+     * written misordered index entries, but no standby follows a promotion that is not recorded.
+     */
+    private ActionResult<Optional<String>> recordIfFit(
+            Promoted promoted, RestartSteps steps, Supplier<Optional<Defect>> judging) {
+        // The first primary has no predecessor from which it could differ.
+        Optional<Defect> defect = view.state().history().isEmpty() ? Optional.empty() : judging.get();
+        ActionResult<?> result = defect.isPresent() ? steps.stopForRestart(START) : afterPromotion(promoted);
+        return result instanceof ActionResult.Failed<?> failed
+                ? ActionResult.failed(failed.reason())
+                : ActionResult.done(defect.map(found -> "this node would give wrong data: " + found.cause()));
     }
 
     /** Verifies the incarnation, and records the system identifier of a first primary. Returns the reason for a failure. */
