@@ -153,6 +153,31 @@ class UnloggedTablesTest {
                 .isEqualTo(before);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3, 4, 5, 6})
+    void the_primary_keeps_the_rows_if_the_last_standby_returns_late_with_the_new_sort_order(int seed) {
+        Host primary = createAndStopWithSortOrder(seed);
+        Host late = startUpgradedWithoutOneStandby(primary);
+
+        late.powerOn();
+
+        await(() -> SimulationRun.isHealthy(world));
+        assertThat(primary.postgres().isWritable()).isTrue();
+        assertThat(primary.postgres().disk.unloggedRows).isEqualTo(ROWS);
+    }
+
+    /** Returns the standby that stays down. The others remember its old sort order, and so exclude themselves. */
+    private Host startUpgradedWithoutOneStandby(Host primary) {
+        world.hosts().forEach(UnloggedTablesTest::rebootWithNewSortOrder);
+        Host absent =
+                world.hosts().stream().filter(host -> host != primary).toList().getLast();
+        absent.powerOff();
+        submit(new ResumeCluster("a test"), () -> !world.newest().pause().isStopped());
+        runUntil(60, () -> false);
+        assertThat(world.newest().lease()).isEmpty();
+        return absent;
+    }
+
     private Host createAndStopWithSortOrder(int seed) {
         sortOrder = Optional.of("2.36");
         Host primary = create(seed, 3);

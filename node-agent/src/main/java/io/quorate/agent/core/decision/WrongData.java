@@ -75,6 +75,11 @@ public record WrongData(Fitness own, Fitness reference, List<Fitness> others) {
         return Stream.concat(differences, defects).min(Defect.WORST_FIRST);
     }
 
+    /** Returns the worst defect that would exclude this node if a member were still like the last primary. */
+    public Optional<Defect> sinceLastWrite() {
+        return new WrongData(own, reference, List.of(reference)).asPrimary();
+    }
+
     /**
      * Returns true if this node must serve no reads as a standby. With the primary's sort order it may be promoted, but its indexes are
      * wrong until it has replayed their rebuild. A server that is already open stays so if all nodes have that order, because it notices

@@ -14,9 +14,11 @@ import io.quorate.agent.core.server.FitnessSteps;
 import io.quorate.consensus.model.ClusterState;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,6 +27,10 @@ import org.slf4j.LoggerFactory;
 final class FitnessWatch {
     private static final Logger LOG = LoggerFactory.getLogger(FitnessWatch.class);
 
+    /** How long this node stays excluded for a defect that all nodes share, so that the last primary can be elected first. */
+    private static final Duration LAST_PRIMARY_TIMEOUT = Duration.ofSeconds(10);
+
+    private final Stopwatch awaitingLastPrimary;
     private Optional<FitnessSteps> steps = Optional.empty();
     private Fitness own = Fitness.UNKNOWN;
     private Exclusion exclusion = Exclusion.NONE;
@@ -32,6 +38,10 @@ final class FitnessWatch {
 
     /** Whether the running server has followed a primary while it was excluded. The operation thread sets it. */
     private AtomicBoolean hasFollowed = new AtomicBoolean();
+
+    FitnessWatch(LongSupplier nanoTime) {
+        awaitingLastPrimary = new Stopwatch(nanoTime);
+    }
 
     Exclusion exclusion() {
         return exclusion;
@@ -76,7 +86,33 @@ final class FitnessWatch {
             hasFollowed = new AtomicBoolean();
         }
         postmaster = server.postmaster();
-        exclusion = new Exclusion(wrong.asPrimary(), isWithheld, hasFollowed.get());
+        exclusion = new Exclusion(fromElection(wrong, state, others), isWithheld, hasFollowed.get());
+    }
+
+    /**
+     * The nodes learn at different times that all of them share a defect. The last primary must be the first to become a candidate again,
+     * because the election of another node would empty the unlogged tables.
+     */
+    private Optional<Defect> fromElection(WrongData wrong, ClusterState state, Map<NodeId, SeenStatus> others) {
+        Optional<Defect> defect = wrong.asPrimary();
+        Optional<Defect> shared =
+                defect.isEmpty() && isLastPrimaryPending(state, others) ? wrong.sinceLastWrite() : Optional.empty();
+        awaitingLastPrimary.track(shared.isPresent());
+        return defect.or(() -> shared.filter(_ -> awaitingLastPrimary.elapsed().compareTo(LAST_PRIMARY_TIMEOUT) < 0));
+    }
+
+    /** Returns true during an election if another node was the last primary, and it reports but is excluded or has made no promise. */
+    private static boolean isLastPrimaryPending(ClusterState state, Map<NodeId, SeenStatus> others) {
+        return state.lease().isEmpty()
+                && !state.history().isEmpty()
+                && Optional.ofNullable(others.get(state.history().getLast().holder()))
+                        .filter(SeenStatus::isFresh)
+                        .map(SeenStatus::status)
+                        .filter(last -> last.isExcluded()
+                                || last.promise()
+                                        .filter(promise -> promise.belongsTo(state))
+                                        .isEmpty())
+                        .isPresent();
     }
 
     /** Judges the server after the operation has started it, so that the verdict is known before a promise or a promotion. */

@@ -82,7 +82,7 @@ final class LoopMemory {
     private final Stopwatch sinceFailedOperation;
     private final Stopwatch sinceFailedEpoch;
     private final RejoinMemory rejoin;
-    private final FitnessWatch fitness = new FitnessWatch();
+    private final FitnessWatch fitness;
     private final LoginRepairs loginRepairs;
     private final PostponedHandOver handOver;
     private final UnfinishedRequest unfinished;
@@ -120,6 +120,7 @@ final class LoopMemory {
     LoopMemory(LongSupplier nanoTime, LongSupplier runningTime, CrashPolicy crashPolicy) {
         uptime = new Stopwatch(nanoTime);
         uptime.restart();
+        fitness = new FitnessWatch(nanoTime);
         crashes = CrashHistory.empty(crashPolicy);
         withoutLease = new Stopwatch(nanoTime);
         otherPrimaryOpen = new Stopwatch(nanoTime);
