@@ -166,6 +166,23 @@ class UnloggedTablesTest {
         assertThat(primary.postgres().disk.unloggedRows).isEqualTo(ROWS);
     }
 
+    @Test
+    void an_excluded_primary_that_returns_to_the_old_sort_order_is_elected_and_keeps_the_rows() {
+        Host primary = createAndStopWithSortOrder(1);
+        Host _ = startUpgradedWithoutOneStandby(primary);
+        primary.powerOff();
+        primary.powerOn();
+        runUntil(30, primary.postgres()::admitsClients);
+        assertThat(primary.postgres().admitsClients()).as("before the repair").isFalse();
+
+        primary.powerOff();
+        primary.postgres().fitness.sortOrder = sortOrder;
+        primary.powerOn();
+
+        await(() -> primary.postgres().isWritable() && primary.postgres().admitsClients());
+        assertThat(primary.postgres().disk.unloggedRows).isEqualTo(ROWS);
+    }
+
     /** Returns the standby that stays down. The others remember its old sort order, and so exclude themselves. */
     private Host startUpgradedWithoutOneStandby(Host primary) {
         world.hosts().forEach(UnloggedTablesTest::rebootWithNewSortOrder);

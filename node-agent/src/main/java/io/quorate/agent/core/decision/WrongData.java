@@ -111,11 +111,12 @@ public record WrongData(Fitness own, Fitness reference, List<Fitness> others) {
 
     /** Returns the reason that this node reports for not being elected, if it would give wrong data. */
     public static Optional<Remark> remark(NodeView view) {
+        String hint = RecoverySkip.applies(view) ? " (restart its agent after the repair)" : "";
         return view.memory()
                 .exclusion()
                 .fromElection()
                 .map(defect -> ProblemCode.UNFIT_EXCLUDED.remark(
-                        "would give wrong data, so it rejects clients and is not elected: " + defect.cause()));
+                        "would give wrong data, so it rejects clients and is not elected" + hint + ": " + defect.cause()));
     }
 
     /** Returns the obstacle for such a remark. A pending switchover to the node has already passed the check for it. */

@@ -74,6 +74,8 @@ final class CleanShutdownActions {
     void started(ActionResult<Optional<WalPosition>> result) {
         if (result instanceof ActionResult.Done<Optional<WalPosition>>(Optional<WalPosition> end)) {
             memory.recordCleanShutdown(end);
+            boolean isElection = parts.log().applied().state().lease().isEmpty();
+            memory.fitness().recordHeldDown(end.isPresent() && isElection);
             if (end.isPresent()) {
                 LOG.atInfo()
                         .addKeyValue("node", parts.self())

@@ -39,12 +39,22 @@ final class FitnessWatch {
     /** Whether the running server has followed a primary while it was excluded. The operation thread sets it. */
     private AtomicBoolean hasFollowed = new AtomicBoolean();
 
+    /** Whether the server was left down for an election, to keep its unlogged tables. */
+    private boolean isHeldDown;
+
+    /** Whether this agent has judged a server. The operation thread sets it. */
+    private volatile boolean hasJudged;
+
     FitnessWatch(LongSupplier nanoTime) {
         awaitingLastPrimary = new Stopwatch(nanoTime);
     }
 
     Exclusion exclusion() {
         return exclusion;
+    }
+
+    void recordHeldDown(boolean isHeld) {
+        isHeldDown = isHeld;
     }
 
     /** Judges the node. The Raft log must have caught up, because an earlier state could lack members that the memory needs. */
@@ -86,7 +96,21 @@ final class FitnessWatch {
             hasFollowed = new AtomicBoolean();
         }
         postmaster = server.postmaster();
-        exclusion = new Exclusion(fromElection(wrong, state, others), isWithheld, hasFollowed.get());
+        Optional<Defect> defect = fromElection(wrong, state, others).filter(_ -> !mayBeRepaired(server));
+        exclusion = new Exclusion(defect, isWithheld, hasFollowed.get());
+    }
+
+    /**
+     * Returns true if the findings are those of an earlier agent, and only a promotion can renew them. The node is then a candidate until
+     * {@link #judgingPrimary} has run. A missing volume is detected without a server.
+     */
+    private boolean mayBeRepaired(ServerObservation server) {
+        return isHeldDown && !hasJudged && server.process() == ServerProcess.DOWN && !own.has(Defect.Kind.VOLUME);
+    }
+
+    private void judge(FitnessSteps fitness) {
+        fitness.judge();
+        hasJudged = true;
     }
 
     /**
@@ -121,7 +145,7 @@ final class FitnessWatch {
         return () -> {
             ActionResult<T> result = start.get();
             if (result instanceof ActionResult.Done<T>) {
-                present.ifPresent(FitnessSteps::judge);
+                present.ifPresent(this::judge);
             }
             return result;
         };
@@ -131,7 +155,7 @@ final class FitnessWatch {
     Supplier<Optional<Defect>> judgingPrimary(NodeId self, ClusterState state) {
         Optional<FitnessSteps> present = steps;
         return () -> present.flatMap(fitness -> {
-            fitness.judge();
+            judge(fitness);
             FitnessMemory memory = fitness.remembered().after(state, Map.of(self, fitness.own()), Optional.empty());
             return WrongData.of(self, state, memory).asPrimary();
         });
@@ -149,7 +173,7 @@ final class FitnessWatch {
         Fitness decidedWith = own;
         AtomicBoolean isDone = hasFollowed;
         return () -> {
-            present.judge();
+            judge(present);
             Fitness found = present.own();
             if (!found.platform().equals(decidedWith.platform())
                     || !found.defects().equals(decidedWith.defects())) {
