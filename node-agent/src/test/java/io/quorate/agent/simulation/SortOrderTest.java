@@ -147,6 +147,33 @@ class SortOrderTest {
     }
 
     @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void a_standby_that_missed_the_switchover_and_an_election_serves_no_reads_with_the_old_sort_order(int seed) {
+        Host old = start(seed);
+        Host first = standbysOf(old).getFirst();
+        Host late = standbysOf(old).getLast();
+        upgrade(first);
+        late.powerOff();
+        assertThat(runUntil(15, () -> !hasPrimary())).isFalse();
+        ofData = Optional.empty();
+        world.submit(new BeginSwitchover(1, Switchover.Kind.SWITCHOVER, Optional.of(old.id()), first.id(), "a test"));
+        assertThat(runUntil(30, () -> serves(first))).isTrue();
+        assertThat(runUntil(5, () -> !hasPrimary())).isFalse();
+        first.powerOff();
+        old.powerOff();
+        ofData = NEW;
+        late.powerOn();
+        old.powerOn();
+        assertThat(runUntil(30, this::hasPrimary)).isFalse();
+
+        old.powerOff();
+        first.powerOn();
+
+        assertThat(runUntil(60, () -> serves(first) && late.postgres().isStreaming()))
+                .isTrue();
+    }
+
+    @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
     void no_sequence_of_failures_and_upgrades_opens_a_node_with_another_sort_order(int seed) {
         Host _ = start(seed);

@@ -11,8 +11,10 @@ import io.quorate.common.ProblemCode;
 import io.quorate.common.Remark;
 import io.quorate.consensus.command.Promise;
 import io.quorate.consensus.model.ClusterState;
+import io.quorate.consensus.model.Epoch;
 import io.quorate.consensus.model.Lease;
 import io.quorate.consensus.model.NodeId;
+import io.quorate.consensus.model.ReasonFields;
 import io.quorate.consensus.model.ReasonFields.Flag;
 import io.quorate.consensus.model.Switchover;
 import java.util.Comparator;
@@ -34,8 +36,9 @@ public record WrongData(Fitness own, Fitness reference, List<Fitness> others) {
 
     public static WrongData of(NodeId self, ClusterState state, FitnessMemory memory) {
         Fitness reference = state.lease()
-                .filter(lease ->
-                        memory.writer().map(last -> replaces(lease, last)).orElse(true))
+                .filter(lease -> memory.writer()
+                        .map(last -> isOutdated(last, self, lease, state))
+                        .orElse(true))
                 .map(lease -> memory.of(lease.holder()))
                 .or(() -> memory.writer().map(FitnessMemory.Writer::fitness))
                 .orElse(Fitness.UNKNOWN);
@@ -49,18 +52,29 @@ public record WrongData(Fitness own, Fitness reference, List<Fitness> others) {
     }
 
     /**
+     * Returns true if the lease holder is the reference instead of the remembered writer. A standby may have been down when that writer was
+     * replaced. The present holder has then been compared with the replacement by its own agent.
+     */
+    private static boolean isOutdated(FitnessMemory.Writer last, NodeId self, Lease lease, ClusterState state) {
+        return replaces(lease.holder(), lease.epoch(), lease.fields(), last)
+                || (!lease.holder().equals(self)
+                        && state.history().stream()
+                                .anyMatch(missed -> replaces(missed.holder(), missed.epoch(), missed.fields(), last)));
+    }
+
+    /**
      * Returns true if the lease holder was chosen with its present platform, and has not accepted writes yet. No automatic switchover has
      * an excluded target. The other nodes thus close before the first write, and the choice does not cover a later change of the host.
      */
-    private static boolean replaces(Lease lease, FitnessMemory.Writer last) {
-        boolean isOther = !lease.holder().equals(last.node());
-        return last.epoch() < lease.epoch().number()
-                && switch (lease.fields().cause()) {
+    private static boolean replaces(NodeId holder, Epoch epoch, ReasonFields grant, FitnessMemory.Writer last) {
+        boolean isOther = !holder.equals(last.node());
+        return last.epoch() < epoch.number()
+                && switch (grant.cause()) {
                     case FORCED_FAILOVER, RESTORE, BOOTSTRAP, ADOPTION -> true;
                     case SWITCHOVER -> isOther;
                     // See needsOnlyConsent. An election also ends a switchover whose target was slow.
                     case LEASE_RELEASED, LEASE_EXPIRED, NO_LEASE_HOLDER, RESTART, UNKNOWN ->
-                        isOther && lease.fields().has(Flag.REQUESTED);
+                        isOther && grant.has(Flag.REQUESTED);
                 };
     }
 
