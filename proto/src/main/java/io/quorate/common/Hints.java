@@ -1,6 +1,6 @@
 package io.quorate.common;
 
-/** Holds the hints that several problem codes share. */
+/** Holds the long hints, and those that several problem codes share. */
 final class Hints {
     static final Hint AGENT_LOG = Hint.of("see the agent log on NODE", Hint.SHOW_AGENT_LOG);
     static final Hint RETRIED = Hint.of(
@@ -15,6 +15,20 @@ final class Hints {
             "clusterctl check slots archive");
     static final Hint BACK_UP =
             Hint.of("'clusterctl backup now' makes a backup, or reports why it cannot", "clusterctl backup now");
+    static final Hint SET_ARCHIVER = Hint.of(
+            "give all nodes the command with 'clusterctl settings set archive_mode=on archive_command=COMMAND',"
+                    + " or end archiving with 'clusterctl settings set archive_mode=off'. If archive_mode"
+                    + " changes, then run 'clusterctl restart --pending'",
+            "clusterctl settings set archive_mode=on archive_command=COMMAND",
+            "clusterctl settings set archive_mode=off",
+            "clusterctl restart --pending");
+    static final Hint VERIFY_BACKUP = Hint.of(
+            "run 'clusterctl backup verify'; the old backup then expires after the next backup. If this"
+                    + " recurs, schedule a verification after each full backup, or keep more backups",
+            "clusterctl backup verify");
+    static final Hint UPDATE_SERVER = Hint.of(
+            "install the latest minor version on all hosts, then run 'clusterctl restart --pending'",
+            "clusterctl restart --pending");
 
     private Hints() {}
 }

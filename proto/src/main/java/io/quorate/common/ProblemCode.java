@@ -559,9 +559,7 @@ public enum ProblemCode {
     SERVER_OUTDATED(
             ProblemSeverity.NODE,
             "this minor version of PostgreSQL can skip the wait for synchronous standbys after a start",
-            Hint.of(
-                    "install the latest minor version on all hosts, then run 'clusterctl restart --pending'",
-                    "clusterctl restart --pending")),
+            Hints.UPDATE_SERVER),
     DISK_LOW(ProblemSeverity.NODE, "disk space is low", Hints.DISK),
     DISK_CRITICAL(ProblemSeverity.NODE, "disk space is almost exhausted", Hints.DISK),
     STOPPED_FOR_DISK(
@@ -576,16 +574,7 @@ public enum ProblemCode {
             "WAL archiving is stuck",
             Hint.of("if archive_command hangs, repair the storage that it writes to; if it fails, its error is in the"
                     + " server log. Until then WAL accumulates on disk and is lost if the nodes are lost")),
-    ARCHIVER_MISSING(
-            ProblemSeverity.NO_ARCHIVE,
-            "the primary has no archiver",
-            Hint.of(
-                    "give all nodes the command with 'clusterctl settings set archive_mode=on archive_command=COMMAND',"
-                            + " or end archiving with 'clusterctl settings set archive_mode=off'. If archive_mode"
-                            + " changes, then run 'clusterctl restart --pending'",
-                    "clusterctl settings set archive_mode=on archive_command=COMMAND",
-                    "clusterctl settings set archive_mode=off",
-                    "clusterctl restart --pending")),
+    ARCHIVER_MISSING(ProblemSeverity.NO_ARCHIVE, "the primary has no archiver", Hints.SET_ARCHIVER),
     INHERITED_WAL_NOT_ARCHIVED(ProblemSeverity.NODE, "could not archive WAL of a previous primary", Hints.AGENT_LOG),
     OWN_WAL_NOT_ARCHIVED(
             ProblemSeverity.NODE, "could not archive WAL that this node wrote as primary", Hints.AGENT_LOG),
@@ -677,13 +666,7 @@ public enum ProblemCode {
             "this node does not see the primary's backup repository",
             Hint.of("mount the same repository on all nodes. After a failover this node would archive WAL to the"
                     + " wrong location")),
-    EXPIRY_HELD(
-            ProblemSeverity.NODE,
-            "the last verified backup is kept beyond the retention",
-            Hint.of(
-                    "run 'clusterctl backup verify'; the old backup then expires after the next backup. If this"
-                            + " recurs, schedule a verification after each full backup, or keep more backups",
-                    "clusterctl backup verify")),
+    EXPIRY_HELD(ProblemSeverity.NODE, "the last verified backup is kept beyond the retention", Hints.VERIFY_BACKUP),
     REPOSITORY_OUTDATED(
             ProblemSeverity.NODE,
             "the backup repository has lost its newest backup",

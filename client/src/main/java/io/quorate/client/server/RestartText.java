@@ -49,7 +49,7 @@ public final class RestartText {
     String primaryIsBack() {
         return keepsTimeline
                 ? " accepts writes again on the same timeline; unlogged tables are kept"
-                : " accepts writes again on a new timeline; unlogged tables are empty (see 'clusterctl events')";
+                : " accepts writes again on a new timeline; 'clusterctl events' shows whether unlogged tables were kept";
     }
 
     private String order() {

@@ -327,7 +327,7 @@ class RestartCommandTest {
             });
             with(keeps).accept(firstCheck);
         });
-        assertThat(run("restart", "n1", "--in-place", "--yes").err()).contains("unlogged tables are empty");
+        assertThat(run("restart", "n1", "--in-place", "--yes").err()).contains("on a new timeline");
     }
 
     @Test

@@ -130,7 +130,8 @@ public record WrongData(Fitness own, Fitness reference, List<Fitness> others) {
                 .exclusion()
                 .fromElection()
                 .map(defect -> ProblemCode.UNFIT_EXCLUDED.remark(
-                        "would give wrong data, so it rejects clients and is not elected" + hint + ": " + defect.cause()));
+                        "would give wrong data, so it rejects clients and is not elected" + hint + ": "
+                                + defect.cause()));
     }
 
     /** Returns the obstacle for such a remark. A pending switchover to the node has already passed the check for it. */

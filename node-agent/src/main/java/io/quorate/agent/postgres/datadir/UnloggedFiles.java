@@ -59,7 +59,7 @@ public final class UnloggedFiles {
         return oids;
     }
 
-    /** Tells a table from an index or a sequence, whose initialization fork and main fork always have a page. */
+    /** Distinguishes a table from an index or a sequence, whose initialization fork and main fork always have a page. */
     private static boolean isTableWithPages(Path initFork) throws IOException {
         String name = initFork.getFileName().toString();
         try {

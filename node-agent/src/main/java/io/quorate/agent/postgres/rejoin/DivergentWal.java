@@ -65,7 +65,7 @@ final class DivergentWal {
     }
 
     /**
-     * Refuses a rewind that would remove commits after a forced promotion. Clients may have been told that they succeeded,
+     * Refuses a rewind that would remove commits after a forced promotion. Clients may have seen them succeed,
      * and their rows can be queried in a data directory, but not in saved WAL. Unreadable WAL may contain such commits too.
      */
     private void requireNoAcknowledgedCommit(Divergence divergence, ServerSnapshot before, Deadline deadline)

@@ -50,8 +50,8 @@ class AcceptedLossTest {
     void an_election_that_continues_an_unreported_forced_failover_counts_as_forced(
             boolean wasGrantForced, long parent, boolean isForced) {
         Timeline old = new Timeline(2);
-        Promotion first = new Promotion(
-                new Epoch(1), 1, NODE_A, old, new Timeline(1), FORK, LegacyText.BOOTSTRAP_REASON, 0);
+        Promotion first =
+                new Promotion(new Epoch(1), 1, NODE_A, old, new Timeline(1), FORK, LegacyText.BOOTSTRAP_REASON, 0);
         Promotion elected = new Promotion(
                 new Epoch(3), 1, NODE_B, new Timeline(4), new Timeline(parent), FORK, "the lease of node-b expired", 0);
         ClusterState state = ClusterStates.quorum(ClusterStates.healthy())

@@ -3,6 +3,7 @@ package io.quorate.agent.postgres.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.agent.postgres.config.SlotWalLimit.Report;
+import io.quorate.consensus.needs.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,7 +12,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -61,7 +61,7 @@ class SlotWalLimitTest {
         Files.createDirectories(context.files().wal());
         Files.createDirectories(context.files().state());
         Files.writeString(context.files().config(), "");
-        Assumptions.assumeTrue(SlotWalLimit.initial(context.files()) > 13, "the test needs 28 GB of free disk space");
+        Needs.require(SlotWalLimit.initial(context.files()) > 13, "28 GB of free disk space");
         SlotWalLimit limit = new SlotWalLimit(context, System::nanoTime);
         Path file = context.files().slotWalLimit();
 
