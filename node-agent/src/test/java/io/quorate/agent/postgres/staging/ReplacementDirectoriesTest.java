@@ -401,6 +401,8 @@ class ReplacementDirectoriesTest {
     @Test
     void a_timeout_of_pg_upgrade_kills_its_server_and_fences_the_old_data() throws IOException {
         Path staging = Files.createDirectories(context.files().upgrading());
+        // The agent would read the subscriptions of an earlier version from catalogs that this directory lacks.
+        Files.writeString(context.files().data().resolve("PG_VERSION"), "17\n");
         writeProgram("postgres", "echo 'postgres (PostgreSQL) 18.0'");
         writeProgram("pg_controldata", """
                 echo "Database system identifier: 15000
