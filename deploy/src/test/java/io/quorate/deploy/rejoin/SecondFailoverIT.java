@@ -71,6 +71,7 @@ class SecondFailoverIT {
     private static String crashAndRejoin(LocalCluster cluster, String primary) throws IOException {
         cluster.queryPrimary("CREATE TABLE t WITH (autovacuum_enabled = off) AS"
                 + " SELECT 'kept' AS v FROM generate_series(1, 100)");
+        cluster.queryPrimary("GRANT ALL ON t TO PUBLIC");
         cluster.queryPrimary("CHECKPOINT");
         for (int segment = 0; segment < 3; segment++) {
             cluster.queryPrimary("SELECT txid_current(), pg_switch_wal()");
