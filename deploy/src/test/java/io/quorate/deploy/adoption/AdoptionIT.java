@@ -2,6 +2,7 @@ package io.quorate.deploy.adoption;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.deploy.harness.AgentLog;
 import io.quorate.deploy.harness.ClusterShape;
 import io.quorate.deploy.harness.Incident;
 import io.quorate.deploy.harness.InsertLoad;
@@ -55,14 +56,17 @@ class AdoptionIT {
 
                 cluster.succeed("clusterctl", "stop", "--yes");
                 cluster.crash("n1", "host");
+                AgentLog log = AgentLog.of(cluster.node("n1"));
                 cluster.start("n1");
-                cluster.awaitThat(
-                        "the agent of n1 is back",
+                // A start without the agent of n1 would elect a standby.
+                cluster.awaitThat("the agent of n1 is back", LocalCluster.STARTUP_TIMEOUT, log::isRunning);
+                cluster.await(
+                        "n1 reports",
                         LocalCluster.STARTUP_TIMEOUT,
-                        () -> cluster.run("clusterctl", "start", "--timeout=2min")
-                                        .exitCode()
-                                == 0);
-                assertThat(unloggedRows(cluster)).isEqualTo("1000");
+                        now -> now.isQuorum() && !now.state("n1").equals("unreachable"));
+                cluster.succeed("clusterctl", "start", "--timeout=2min");
+                assertThat(cluster.status().primary()).as(cluster::describe).contains("n1");
+                assertThat(unloggedRows(cluster)).as(cluster::describe).isEqualTo("1000");
                 assertThat(cluster.succeed("clusterctl", "events").stdout()).contains("without recovery");
 
                 cluster.succeed("clusterctl", "stop", "--yes");
