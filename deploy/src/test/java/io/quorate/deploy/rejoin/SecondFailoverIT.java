@@ -51,6 +51,7 @@ class SecondFailoverIT {
                     now -> now.primary().equals(Optional.of(third))
                             && now.state(third).equals("running"));
             cluster.succeed("thaw", former);
+            cluster.succeed("clusterctl", "member", "set", former, "--sync");
             cluster.awaitHealthy(LIMIT);
             // The discarded rows are visible only after the new primary has committed their transaction ID.
             for (int i = 0; i < 5; i++) {
