@@ -51,8 +51,8 @@ class SecondFailoverIT {
                     now -> now.primary().equals(Optional.of(third))
                             && now.state(third).equals("running"));
             cluster.succeed("thaw", former);
-            cluster.succeed("clusterctl", "member", "set", former, "--sync");
-            cluster.awaitHealthy(LIMIT);
+            cluster.awaitThat("the rewind has ended", LIMIT, () -> log.contains("rewind to " + third + " finished"));
+            cluster.await(former + " streams", LIMIT, now -> now.state(former).equals("streaming"));
             // The discarded rows are visible only after the new primary has committed their transaction ID.
             for (int i = 0; i < 5; i++) {
                 cluster.queryPrimary("SELECT txid_current()");
